@@ -61,6 +61,21 @@ class Keyless(harness.LakeTest):
         self.db.run("SELECT lake.drop_mirror('t')")
         self.assertRegex(self.db.connection.notices[-1], "lacks some changes")
 
+    def test_last_refresh_waits_without_locking_source(self):
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        application = self.connect()
+        application.run("SET lock_timeout = '1ms'")
+        for id, sql, sqlstate in (5, "DROP TABLE t", "08006"), (6, "SELECT lake.drop_mirror('t')", None):
+            stalled = self.s3.stalled
+            self.s3.inject(".", "hang", times=None)
+            outcome = self.db.start(sql)
+            self.assertTrue(stalled.wait(harness.TIMEOUT))
+            application.run(f"INSERT INTO t VALUES ({id}, 0)")
+            self.s3.clear()
+            self.s3.inject(".", "reset", times=None)
+            self.assertEqual(getattr(outcome.result(), "pgcode", None), sqlstate)
+            self.s3.clear()
+
     def test_lost_response(self):
         rule = self.rest.inject(COMMIT, "reset", applied=True)
         self.refresh()

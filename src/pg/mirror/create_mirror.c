@@ -205,6 +205,19 @@ warn_of_lag(const ErrorData *error)
 			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
 }
 
+/* Would a last refresh write to the lake?  One that is known to fail is not attempted. */
+static bool
+needs_lake(const Mirror *mirror)
+{
+	const MirrorStatus *status;
+
+	PushActiveSnapshot(GetLatestSnapshot());
+	status = mirror_status_read(mirror->target, GetActiveSnapshot(), true);
+	PopActiveSnapshot();
+	return status != NULL && status->trouble.failures == 0 &&
+		(status->queued_rows > 0 || status->state.stale != NIL);
+}
+
 /*
  * lake_try callback: makes the last refresh.  The source is locked, so it must be short.  It
  * must not make COMMIT fail either, because an outage of the lake is a reason to stop mirroring.
@@ -219,6 +232,8 @@ catch_up(void *arg)
 
 	if (mirror == NULL)
 		return;
+	if (needs_lake(mirror))
+		refresh_probe_lake(mirror);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());

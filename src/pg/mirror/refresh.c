@@ -23,6 +23,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "io/file.h"
 #include "pg/catalog/restored_table.h"
 #include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/evolve.h"
@@ -38,6 +39,7 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
 #define MIN_ENTRIES_FOR_COPY 100000
@@ -97,6 +99,29 @@ refresh_become_owner(const Mirror *mirror)
 	/* These rows are not a dump's; see catalog_identity_check_restore(). */
 	setting_override("check_function_bodies", "on");
 	return caller;
+}
+
+/* lake_try callback: makes one request that no cache can answer. */
+static void
+probe_lake(void *arg)
+{
+	const Mirror *mirror = arg;
+	SavedIdentity caller = refresh_become_owner(mirror);
+	const LakeRelation *relation = lake_relation_open_latest(mirror->target);
+	LakeFileStatus status;
+
+	(void) lake_file_find_status(relation->store, lake_current_arena(),
+								 relation->table->metadata_location, &status);
+	identity_restore(&caller);
+}
+
+void
+refresh_probe_lake(const Mirror *mirror)
+{
+	ErrorData  *error = lake_try(probe_lake, unconstify(Mirror *, mirror));
+
+	if (error != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
+		ReThrowError(error);
 }
 
 typedef struct LakeQuery

@@ -36,6 +36,12 @@ extern Mirror *refresh_lock_target(Oid target);
 extern SavedIdentity refresh_become_owner(const Mirror *mirror);
 
 /*
+ * Raises 08006 if a mirror's storage does not answer.  That can take a minute, so call this before
+ * locking the source for a last refresh.  Any other error is left to that refresh.
+ */
+extern void refresh_probe_lake(const Mirror *mirror);
+
+/*
  * Deletes the lake table's rows whose keys are in a FROM item, under the active snapshot, and
  * returns their number.  Requires refresh_become_owner() and a MirrorWriter.
  */

@@ -93,7 +93,10 @@ refresh_tiered(void *arg)
 	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
 }
 
-/* The owner of a schema can drop the source, but the cause could quote values of its rows. */
+/*
+ * Raises the error of the DROP, and hides its cause from all but the mirror's owner.  The owner of
+ * a schema can drop the source too, and the cause could quote values of its rows.
+ */
 static _Noreturn void
 throw_unwritten(const Mirror *mirror, const ErrorData *cause)
 {
@@ -109,6 +112,23 @@ throw_unwritten(const Mirror *mirror, const ErrorData *cause)
 			mirror_has_cold_rows(mirror) ?
 			errhint("The mirror has the only copy of its cold rows.  Remove the cause, and try again.") :
 			errhint("Remove the cause, or drop the mirror first.  To keep only the rows that the lake already has, call lake.drop_mirror() first."));
+}
+
+/* lake_try callback */
+static void
+probe_lake(void *mirror)
+{
+	refresh_probe_lake(mirror);
+}
+
+void
+dropped_source_probe(Mirror *mirror)
+{
+	const ErrorData *error;
+
+	if (mirror_may_write(mirror) && lacks_changes(mirror) &&
+		(error = lake_try(probe_lake, mirror)) != NULL)
+		throw_unwritten(mirror, error);
 }
 
 bool

@@ -7,6 +7,12 @@
 #include "pg/mirror/mirror.h"
 
 /*
+ * Raises the error of dropped_source_write() if the lake lacks changes and does not answer.  Call
+ * this before locking the source, so that the application does not wait for the timeout too.
+ */
+extern void dropped_source_probe(Mirror *mirror);
+
+/*
  * Writes what the lake table lacks, before a command that drops the source but not the foreign
  * table.  The user must be allowed to drop the source.  Both tables must be locked exclusively.
  *

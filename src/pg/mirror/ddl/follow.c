@@ -464,7 +464,10 @@ before_drop_table(const Node *statement, const RangeVar *name)
 	return sources;
 }
 
-/* The sources come last, because a partition that leaves one makes its rows stale again. */
+/*
+ * Prepares the partitions for a DROP, and then the sources.  A partition that leaves its source
+ * makes its rows stale again.
+ */
 static void
 before_drop(const Command *command)
 {
@@ -482,6 +485,13 @@ before_drop(const Command *command)
 
 			sources = list_concat_unique_oid(sources, before_drop_table(statement, name));
 		}
+	}
+	foreach_oid(source, sources)
+	{
+		Mirror	   *mirror = mirror_of_source(source);
+
+		if (mirror != NULL && OidIsValid(mirror->owner) && !is_doomed(statement, mirror->target))
+			dropped_source_probe(mirror);
 	}
 	foreach_oid(source, sources)
 		source_leaves(statement, source);
@@ -914,7 +924,7 @@ check_dropped_column(const ObjectAddress *object)
 				errhint("First change the column's type or collation, or drop it from the source and then from the mirror."));
 }
 
-/* Invariant 6 */
+/* Raises an error if a dropped object is a source whose mirror lacks rows (invariant 6). */
 static void
 check_dropped_source(const ObjectAddress *object)
 {
