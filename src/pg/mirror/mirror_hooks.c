@@ -30,6 +30,7 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/table_build.h"
 #include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -52,8 +53,8 @@ is_source(Oid relid)
 static int
 history_hint(Oid source)
 {
-	return errhint("Its mirror \"%s\" has its earlier versions.  To undo a change, see \"Repair a mistake in the source\" in the manual (doc/mirrors.md).",
-				   get_rel_name(mirror_of_source(source)->target));
+	return errhint("Its mirror %s has its earlier versions.  To undo a change, see \"Repair a mistake in the source\" in the manual (doc/mirrors.md).",
+				   ddl_quoted_name(mirror_of_source(source)->target));
 }
 
 /* FORCE ROW LEVEL SECURITY would hide the rows even from the owner's refresh. */
@@ -75,7 +76,10 @@ is_tiered(Oid relid)
 	return mirror_tiering_column(relid) != NULL;
 }
 
-/* A change of type that not all values survive marks all rows as stale (follow_columns.c). */
+/*
+ * Are any rows stale, or has the mirror changed since our snapshot?  A change of type that not all
+ * values survive marks all rows as stale (follow_columns.c).
+ */
 static bool
 may_have_new_types(Oid relid)
 {

@@ -14,7 +14,26 @@
 #include "pg/mirror/refresh_time.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
+#include "table/segment.h"
 #include "table/stored_keys.h"
+
+/* Returns a snapshot of the metadata or of a history segment, with its summary, or NULL. */
+static const SnapshotInfo *
+find_snapshot(const LakeRelation *relation, int64 id)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *file = relation->table;
+	SnapshotIterator *iterator;
+
+	if (!table_lists_snapshot(arena, file, relation->store, id))
+		file = segment_open_for(arena, file, relation->store, id);
+	if (file == NULL)
+		return NULL;
+	iterator = table_snapshots(arena, file, relation->store);
+	if (iterator->seek == NULL || !iterator->seek(iterator, id))
+		return NULL;
+	return snapshot_iterator_next(iterator, arena);
+}
 
 /*
  * Returns the last refresh among a snapshot and its ancestors, or NULL if it has expired.  The
@@ -23,14 +42,11 @@
 static const SnapshotInfo *
 find_refresh(const LakeRelation *relation, int64 id)
 {
-	LakeArena  *arena = lake_current_arena();
-	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
-	KeySet	   *visited = key_set_create(arena);
+	KeySet	   *visited = key_set_create(lake_current_arena());
+	const SnapshotInfo *info;
 
-	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
+	for (uint32 i = 0; id != -1 && (info = find_snapshot(relation, id)) != NULL; i++)
 	{
-		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
-
 		if (snapshot_summary_value(info, SUMMARY_MIRROR_REFRESH) != NULL)
 			return info;
 
