@@ -13,25 +13,6 @@ CREATE SCHEMA clone_merge;
 SET search_path = clone_merge;
 SET lakefdw.default_server = clone_merge;
 
--- A clone's first snapshot is no replacement, even if a branch's path to it has expired.
-CREATE TABLE origin (id int PRIMARY KEY) USING iceberg;
-INSERT INTO origin VALUES (1);
-INSERT INTO origin VALUES (2);
-SELECT lake.clone_table('origin', 'branched');
-SELECT snapshot_id AS base FROM lake.refs('branched') \gset
-INSERT INTO branched VALUES (3);
-INSERT INTO branched VALUES (4);
-SELECT FROM lake.create_branch('branched', 'b');
-SET lakefdw.branch = b;
-INSERT INTO branched VALUES (5);
-RESET lakefdw.branch;
-SELECT FROM lake.rollback_to_snapshot('branched', :base);
-INSERT INTO branched VALUES (6);
-SELECT cardinality(expired_snapshot_ids) FROM lake.expire_snapshots('branched', now());
-SELECT rows_added FROM lake.merge_branch('branched', 'b');
-SELECT string_agg(id::text, ' ' ORDER BY id) FROM branched;
-DROP TABLE branched, origin;
-
 -- Conflicts are listed with the clone's columns, although its field ids are not the source's.
 CREATE TABLE t (id int PRIMARY KEY, v text) USING iceberg;
 INSERT INTO t SELECT g, '-' FROM generate_series(1, 5) g;

@@ -164,6 +164,15 @@ locate_base(const PickPlanner *planner, size_t *count)
 	return false;
 }
 
+/* Was a committed after b?  Only version 1 has to rely on the clocks of their writers. */
+static bool
+is_later(const SnapshotInfo *a, const SnapshotInfo *b)
+{
+	if (a->sequence_number > 0 || b->sequence_number > 0)
+		return a->sequence_number > b->sequence_number;
+	return a->timestamp_ms > b->timestamp_ms;
+}
+
 /*
  * Has the target been replaced since the source left it?  Its oldest snapshot alone does not show
  * that: both sides may descend from a replacement, or from the first snapshot of a clone.
@@ -181,7 +190,7 @@ target_was_replaced(const PickPlanner *planner)
 	oldest = planner->source[planner->source_count - 1];
 
 	/* Expiration can have cut the source's path to that snapshot. */
-	if (oldest->has_parent && first->timestamp_ms <= oldest->timestamp_ms)
+	if (oldest->has_parent && !is_later(first, oldest))
 		return false;
 	return snapshot_starts_empty(first);
 }
