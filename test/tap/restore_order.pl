@@ -218,6 +218,11 @@ ok(poll('the compaction', sub { sql('copy', "SELECT count(*) FROM lake.files('ho
 ok(poll('the refresh', sub { sql('copy', "SELECT count(*) FROM lake.at(NULL::source_lake, ref => 'main')") == 2 }),
 	'... and such a mirror is refreshed');
 
+# Restoring one table into the database that has its lake table needs no claim.
+my ($definition) = run_command([ 'pg_dump', '--schema-only', '-t', 'hosted', '-d', $node->connstr('copy') ]);
+sql('copy', "DROP FOREIGN TABLE hosted; $definition");
+is(sql('copy', sprintf $obstacle, 'hosted'), '', 'a table that is restored beside its catalog entry is maintained');
+
 # ---- what does not release the catalog ----
 
 my $entry = "INSERT INTO lake.iceberg_tables VALUES ('other', 'n', 't')";

@@ -10,6 +10,7 @@
 
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
@@ -121,4 +122,34 @@ create_placeholder(Oid relid, PlaceholderCause cause)
 {
 	if (cause != PLACEHOLDER_RESTORED || session_restores_dump())
 		(void) lake_try(set_placeholder, &(PlaceholderRequest) {relid, cause});
+}
+
+typedef struct EntryLookup
+{
+	Oid			relid;
+	bool		is_found;
+} EntryLookup;
+
+/* lake_try callback */
+static void
+find_entry(void *arg)
+{
+	EntryLookup *lookup = arg;
+	LakeServerOptions server;
+	LakeTableOptions options;
+	CatalogEntry entry;
+
+	options_get_server(GetForeignServerIdByRelId(lookup->relid), &server);
+	options_get_table(lookup->relid, &options);
+	lookup->is_found = options_path(&options) == NULL && placeholder_is_supported(&server) &&
+		catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION) &&
+		hosted_catalog_latest(&server, options_ident(&options), &entry);
+}
+
+bool
+has_hosted_entry(Oid relid)
+{
+	EntryLookup lookup = {relid};
+
+	return lake_try(find_entry, &lookup) == NULL && lookup.is_found;
 }

@@ -18,4 +18,10 @@ typedef enum PlaceholderCause
  */
 extern void create_placeholder(Oid relid, PlaceholderCause cause);
 
+/*
+ * Is a foreign table's lake table in the hosted catalog?  A restored table then is this database's
+ * own, since a dump defines its tables before their entries.  Returns false if that is unknown.
+ */
+extern bool has_hosted_entry(Oid relid);
+
 #endif							/* LAKE_CREATE_PLACEHOLDER_H */

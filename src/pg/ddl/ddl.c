@@ -204,7 +204,7 @@ table_created(Oid relid, const Node *statement, CommandId start)
 	(void) ddl_store_key_name(relid);
 	import_defaults(change);
 	record_directories(change, imports && !session_skips_validation());
-	if (!is_checked && session_restores_dump())
+	if (!is_checked && session_restores_dump() && !has_hosted_entry(relid))
 		restored_table_mark(relid);
 	if (!is_checked && !imports)
 		create_placeholder(relid, PLACEHOLDER_RESTORED);
