@@ -9,13 +9,14 @@ SET LOCAL search_path = pg_catalog, pg_temp;
 
 -- ---- privileges ----
 
--- A member of pg_write_all_data can set any sequence, so the library now chooses these ids.
+-- Drops the sequence of the log, which any member of pg_write_all_data could exhaust.
 ALTER TABLE lake_private.maintenance_runs ALTER id DROP IDENTITY;
 
 -- A REST client commits metadata that it has written itself, so that takes an explicit grant.
 REVOKE EXECUTE ON FUNCTION lake.rest_request(text, text, text, name) FROM PUBLIC;
 
--- That has recorded the remaining grants as the extension's own, which pg_dump would omit.
+-- Resets the function's initial privileges.  That REVOKE has recorded the remaining grants as the
+-- extension's own, so pg_dump would omit them, and no command can correct this record.
 UPDATE pg_catalog.pg_init_privs SET initprivs = ARRAY[makeaclitem(proowner, proowner, 'EXECUTE', false)]
 FROM pg_catalog.pg_proc p
 WHERE (classoid, objoid) = (p.tableoid, p.oid)
@@ -65,8 +66,9 @@ CREATE FUNCTION lake.mirror_schema(schema regnamespace, server name, options jso
 COMMENT ON FUNCTION lake.mirror_schema(regnamespace, name, jsonb, regnamespace) IS
   'mirrors the tables of a schema that have no mirror yet, into another schema';
 
--- Mirrors used to get default privileges.  Such a grant cannot be told from a deliberate one, so
--- it stays.  Checking the grantees is enough, since their members inherit on both tables.
+-- Warns of each mirror that grants more than its source.  Mirrors used to get default privileges,
+-- but such a grant cannot be told from a deliberate one, so it stays.
+-- Checking the grantees is enough, since their members inherit on both tables.
 DO $$
 DECLARE
   exposed record;

@@ -28,6 +28,7 @@ SELECT name AS tag FROM lake.refs('a') WHERE name <> 'main' \gset
 \set VERBOSITY sqlstate
 SELECT lake.drop_tag('a', :'tag');
 SELECT lake.replace_tag('a', :'tag', ref => 'main');
+GRANT EXECUTE ON FUNCTION lake.rest_request TO SESSION_USER;
 SELECT lake.rest_request('POST', '/v1/namespaces/clone_files/tables/a', json_build_object(
   'requirements', '[]'::json, 'updates',
   ARRAY[json_build_object('action', 'remove-snapshot-ref', 'ref-name', :'tag')])::text);

@@ -60,7 +60,7 @@ BEGIN
   RETURN true;
 END $$;
 CREATE FUNCTION blocked_by(rel regclass) RETURNS text
-  RETURN (SELECT regexp_replace(deletion_blocked_by, '"/[^"]*"', 'FILE') FROM lake.table_health(rel));
+  RETURN (SELECT regexp_replace(deletion_blocked_by, '"(/|history-)[^"]*"', 'FILE') FROM lake.table_health(rel));
 -- Removes snapshots as PyIceberg does, which deletes no file.
 CREATE PROCEDURE expire_elsewhere(name text, condition text) LANGUAGE sql AS $$
   SELECT lake.rest_request('POST', '/v1/namespaces/needed_files/tables/' || name,
@@ -157,7 +157,10 @@ RESET client_min_messages;
 SELECT count(*) < 5 FROM lake.snapshots('paged');
 SET client_min_messages = error;
 SELECT blocked_by('paged');
-SELECT try($$SELECT lake.remove_orphan_files('paged')$$);
+SELECT left(try($$SELECT lake.remove_orphan_files('paged')$$), 50);
+\set VERBOSITY default
+SELECT FROM lake.at(NULL::paged, as_of => '2020-01-01 00:00+00');
+\set VERBOSITY terse
 
 -- Maintenance keeps its name, so that it can be put back.
 CALL enqueue('paged', '\.(avro|parquet|gz|files)$');

@@ -257,7 +257,8 @@ segments_visit_needed(LakeArena *parent, ObjectStore *store, const LakeTable *ta
 	SegmentList segments = {.count = index->segments.count, .items = index->segments.items};
 
 	if (index->lost_pages != NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "a page of the history index is missing or damaged");
+		lake_throw(LAKE_ERROR_CORRUPT, "history file \"%s\" is missing or damaged",
+				   strrchr(index->lost_pages, ' ') + 1);
 	visit_index(index, visitor, arg);
 	if (with_contents && segments.count > 0)
 		visit_contents(arena, store, table, segments, visitor, arg);

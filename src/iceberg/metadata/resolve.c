@@ -145,6 +145,8 @@ describe_start(LakeArena *arena, const LakeTable *table, SegmentList segments)
 	const HistorySegment *segment = segments_find_time(segments, INT64_MIN);
 	const SnapshotLogEntry *entry = next_usable_entry(arena, table, INT64_MIN);
 
+	if (segments.has_lost_pages)
+		return "The index of the older history is missing or damaged; see lake.table_health.";
 	if (segment == NULL && entry == NULL)
 		return "The table's history is empty.";
 	return lake_printf(arena, "The oldest usable time is %s.",

@@ -370,7 +370,7 @@ look_up_version(void *arg)
 	lookup->selector->snapshot_id = snapshot == NULL ? -1 : snapshot->id;
 }
 
-/* A lost segment must not stop the expiration. */
+/* Treats lost history as gone, since a damaged segment must not stop the expiration. */
 bool
 maintenance_resolve_selection(const LakeRelation *relation, LakeSelector *selector)
 {

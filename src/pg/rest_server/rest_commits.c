@@ -26,7 +26,6 @@
 #include "utils/snapmgr.h"
 
 #include "base/json_writer.h"
-#include "base/key_set.h"
 #include "base/text.h"
 #include "iceberg/inspect/client_snapshot.h"
 #include "iceberg/maintenance/reachable_files.h"
@@ -256,29 +255,13 @@ check_snapshot(const ClientCommit *commit, int64 id)
 		branch_check_staged(commit->after, snapshot);
 }
 
-/* Returns the paths of the statistics files of a version, which may be NULL. */
-static KeySet *
-statistics_paths(const LakeRelation *relation)
-{
-	KeySet	   *paths = key_set_create(lake_current_arena());
-	size_t		count = 0;
-	const IcebergStatisticsFile *files = relation == NULL ? NULL :
-		iceberg_statistics_files(lake_current_arena(), relation->table, &count);
-
-	for (size_t i = 0; i < count; i++)
-		(void) key_set_add(paths, text_as_bytes(files[i].path));
-	return paths;
-}
-
 /*
- * Checks the locations of the statistics files, and that the new ones are files.  Expiration queues
- * them, and the name of a directory could never leave the queue.
+ * Checks the locations of the statistics files.  Opening a local one fails if it is a directory, or
+ * if its name is too long.  Expiration would queue such a path, and it could never be deleted.
  */
 static void
-check_statistics(const ClientCommit *commit)
+check_statistics(const LakeRelation *relation)
 {
-	LakeRelation *relation = unconstify(LakeRelation *, commit->after);
-	const KeySet *known = statistics_paths(commit->before);
 	size_t		count;
 	const IcebergStatisticsFile *files = iceberg_statistics_files(lake_current_arena(),
 																  relation->table, &count);
@@ -287,11 +270,11 @@ check_statistics(const ClientCommit *commit)
 	{
 		LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake statistics file");
 
-		check_location(relation, TABLE_FILE_STATISTICS, files[i].path, -1);
+		check_location(unconstify(LakeRelation *, relation), TABLE_FILE_STATISTICS, files[i].path,
+					   -1);
 		if (!has_privs_of_role(GetUserId(), relation->server->owner) &&
-			key_set_find(known, text_as_bytes(files[i].path)) == KEY_SET_NONE &&
-			lake_file_find(relation->store, arena, files[i].path) == NULL)
-			lake_throw(LAKE_ERROR_INVALID, "statistics file \"%s\" does not exist", files[i].path);
+			!lake_store_is_remote(relation->store, arena, files[i].path))
+			(void) lake_file_find(relation->store, arena, files[i].path);
 		lake_arena_destroy(arena);
 	}
 }
@@ -357,7 +340,7 @@ check_result(const ClientCommit *commit, const TableUpdates *updates)
 	}
 	if (bms_is_member(UPDATE_SET_STATISTICS, commit->actions) ||
 		bms_is_member(UPDATE_SET_PARTITION_STATISTICS, commit->actions))
-		check_statistics(commit);
+		check_statistics(commit->after);
 	if (bms_is_member(UPDATE_SET_LOCATION, commit->actions))
 		placement_check_existing(cleanup_table_of(commit->after));
 	if (bms_is_member(UPDATE_SET_CURRENT_SCHEMA, commit->actions))
@@ -559,7 +542,7 @@ apply_creation(const RestRequest *request, ClientCommit *commit)
 	rest_push_input_context(&context);
 	for (size_t i = 0; i < table->snapshot_count; i++)
 		check_snapshot(commit, table->snapshot_texts[i].id);
-	check_statistics(commit);
+	check_statistics(commit->after);
 	error_context_stack = context.previous;
 	(void) client_lease_renew(commit->after, true);
 	return commit->after->table;
