@@ -224,10 +224,11 @@ class Schema(Session):
 
     def step_replace(self, name, keys, value):
         """Leaves what Spark's REPLACE TABLE does: an append without a parent, in the old log."""
+        def remove_main(metadata):
+            del metadata["refs"]["main"], metadata["current-snapshot-id"]
+
         def edit(metadata):
-            del metadata["snapshots"][-2], metadata["snapshot-log"][-2]
             snapshot = metadata["snapshots"][-1]
-            del snapshot["parent-snapshot-id"]
             snapshot["summary"] = {key: text for key, text in snapshot["summary"].items()
                                    if "lakefdw" not in key + text} | {"engine-name": "spark"}
 
@@ -235,7 +236,7 @@ class Schema(Session):
         empty = dataclasses.replace(table, head=Commit("write"))
         insert, _, rows = self.change_insert(empty, keys, value, False)
         require(self.format != "delta" and table.head.rows and rows)
-        self.execute(f"TRUNCATE {name}")
+        self.edit_metadata(table, remove_main)
         self.execute(insert)
         self.edit_metadata(table, edit)
         self.record(table, "replacement", map(new_row, rows))

@@ -126,6 +126,23 @@ check_file(void *arg, TableFileKind kind, const char *location, int64_t size)
 	require(kind < TABLE_FILE_KINDS && text_is_valid(text_as_bytes(location)));
 }
 
+typedef struct Damaged
+{
+	MemoryStore *memory;
+	const LakeTable *table;
+} Damaged;
+
+/* Called through a DamageGuard, since this does not pass over damage */
+static bool
+visit_needed(void *arg)
+{
+	const Damaged *input = arg;
+
+	segments_visit_needed(input->memory->arena, &input->memory->store, input->table, true,
+						  check_file, NULL);
+	return false;
+}
+
 /* DamageGuard that tolerates the same errors as the server's */
 static bool
 tolerate_damage(bool (*read) (void *state), void *state)
@@ -163,7 +180,7 @@ run(MemoryStore *memory, int kind, LakeBytes input)
 						   check_file, NULL);
 	bytes_map_init(&known, arena);
 	segments_visit_lost(arena, store, table, &known, check_file, NULL);
-	segments_visit_needed(arena, store, table, true, check_file, NULL);
+	(void) tolerate_damage(visit_needed, &(Damaged) {memory, table});
 }
 
 int
