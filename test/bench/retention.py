@@ -80,12 +80,12 @@ class Table:
         self.server.run(
             "INSERT INTO lake_private.queued_deletions (server, table_uuid, path, kind, queued_at, "
             "table_location, metadata_directory, table_namespace, table_name) "
-            f"SELECT 'lake', table_uuid, '{directory}/data/' || g, 'data', now() - interval '4 days', "
+            f"SELECT 'scale', table_uuid, '{directory}/data/' || g, 'data', now() - interval '4 days', "
             f"'{directory}', '{directory}/metadata', 'public', table_name "
             f"FROM lake_private.managed_tables, generate_series(1, {FILES_PER_SEGMENT}) g "
             f"WHERE table_name = '{self.name}'")
         took, rows = self.server.run("SELECT deleted FROM lake.process_deletions()")
-        equal(rows[0][0] >= FILES_PER_SEGMENT, True)
+        assert int(rows[0][0]) >= FILES_PER_SEGMENT
         return took
 
     def stored_bytes(self):
