@@ -39,10 +39,10 @@
 #include "pg/cleanup/deletion_run.h"
 #include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
-#include "pg/cleanup/hosted_entries.h"
 #include "pg/cleanup/leftover_files.h"
 #include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/queued_table.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
 #include "pg/relation/history_events.h"
@@ -241,97 +241,6 @@ real_path(const QueueGroup *group, const char *path)
 	return lake_store_real_path(group->store, lake_current_arena(), path);
 }
 
-/*
- * Returns the current version of a catalog entry if it is the group's table, or else NULL.  Loading
- * it also gives the catalog's store any vended credentials.
- */
-static const LakeTable *
-load_version(const QueueGroup *group, Catalog *catalog, TableIdent ident)
-{
-	const LakeTable *version;
-	TableHandle handle;
-
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, NULL, &handle))
-		return NULL;
-	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->first->uuid) == 0)
-		return version;
-
-	/* A new table of the same name must not confine the old one's files. */
-	group->store->limit = NULL;
-	return NULL;
-}
-
-/*
- * Looks for a hosted table under any name, and stores that in options.  Returns NULL if no entry
- * points into its directory.
- */
-static const LakeTable *
-load_renamed(QueueRun *run, const CleanupTable *queued, Catalog *catalog, LakeTableOptions *options)
-{
-	const TableIdent *ident = hosted_entries_find(&run->entries, queued);
-	const LakeTable *version = ident == NULL ? NULL : load_version(run->group, catalog, *ident);
-
-	if (ident == NULL)
-		return NULL;
-	if (version == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_IN_USE),
-				errmsg("the directory is in use by lake table \"%s.%s\"",
-					   name_from_lake(ident->name_space), name_from_lake(ident->name)));
-	options->name_space = ident->name_space;
-	options->table = ident->name;
-	return version;
-}
-
-/*
- * Describes the table of run->group, whose version is NULL unless its catalog has it.  The record
- * follows our own renames, but only the queue knows the name of a purged table, which may have been
- * registered again.
- */
-static CleanupTable *
-find_table(QueueRun *run, const LakeServerOptions *server)
-{
-	const QueueGroup *group = run->group;
-	Catalog    *catalog = registry_open_server(server->oid, group->store);
-	CleanupTable *queued = cleanup_table_make(server, NULL, catalog, NULL);
-	LakeTableOptions *options;
-	const LakeTable *version;
-	CleanupTable *table;
-
-	queued->uuid = group->first->uuid[0] == '\0' ? NULL : group->first->uuid;
-	queued->metadata_directory = cleanup_table_location(queued, group->first->metadata_directory);
-	queued->directories = list_make1((void *) group->directory);
-	if (cleanup_table_find(queued, real_path(group, group->first->metadata_directory)) == NULL)
-		queued->directories = lappend(queued->directories,
-									  real_path(group, group->first->metadata_directory));
-	options = other_tables_identify(queued, group->first->ident);
-	if (options->table[0] == '\0')
-		return queued;
-	queued->options = options;
-
-	/*
-	 * Another role's path_map must not divert the caller's own credentials.
-	 */
-	if (options->path_map != NULL &&
-		access_diverting_option(server, options, server->owner) == NULL)
-		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
-	version = load_version(group, catalog, options_ident(options));
-	if (version == NULL && catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
-		version = load_renamed(run, queued, catalog, options);
-	if (version == NULL)
-		return queued;
-	table = cleanup_table_make(server, options, catalog, version);
-
-	/* A table that has moved can still use the files in its former directory. */
-	if (cleanup_table_find(table, group->directory) == NULL)
-	{
-		table->directories = queued->directories;
-		table->metadata_directory = queued->metadata_directory;
-	}
-	return table;
-}
-
 /* Is the file at a location among the group's rows? */
 static bool
 is_due(const QueueRun *run, const QueueGroup *group, const char *location)
@@ -346,7 +255,7 @@ is_due(const QueueRun *run, const QueueGroup *group, const char *location)
 }
 
 /*
- * Like find_table(), for a table that is its own catalog.  Returns NULL if it is gone or has
+ * Like queued_table_find(), for a table that is its own catalog.  Returns NULL if it is gone or has
  * been replaced.  It counts as dropped if its last commit is due and nothing maps it.
  */
 static CleanupTable *
@@ -449,8 +358,10 @@ check_group(void *arg)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
-	group->table = group->first->is_by_path ?
-		find_table_by_path(run, group, server) : find_table(run, server);
+	if (group->first->is_by_path)
+		group->table = find_table_by_path(run, group, server);
+	else
+		group->table = queued_table_find(group->first, server, group->store, &run->entries);
 	if (group->table == NULL || group->table->catalog->store->is_managed)
 	{
 		foreach(cell, group->rows)
@@ -720,7 +631,7 @@ compare_rows(const ListCell *a, const ListCell *b)
 	return strcmp(left->path, right->path);
 }
 
-/* Releases what a purged table has retained.  A file that cannot be deleted must not prevent that. */
+/* Releases what a purged table has retained, even if some file could not be deleted. */
 static void
 finish_purge(const QueueGroup *group)
 {
