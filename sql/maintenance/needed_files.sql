@@ -247,6 +247,35 @@ CALL clean();
 CREATE FOREIGN TABLE revived () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 SELECT is_intact('revived'), id FROM revived;
 
+-- It has registered a dropped table, and moved the metadata to another subdirectory.
+CALL busy_table('dropped');
+SELECT metadata('dropped') AS last, directory('dropped') AS dropped, file_path AS data
+FROM lake.files('dropped') \gset
+DROP TABLE dropped;
+\setenv DROPPED :dropped
+\! mkdir -m 777 "$DROPPED/versions"
+SELECT :'dropped' || '/versions/00009-a.metadata.json' AS current \gset
+SELECT FROM put_file(:'current', convert_to(jsonb_set(:'last', '{properties, write.metadata.path}',
+  to_jsonb(:'dropped' || '/versions'))::text, 'UTF8'));
+INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
+VALUES ('needed_files', 'needed_files', 'registered', :'current');
+CALL clean();
+SELECT (pg_stat_file(:'data')).size > 0;
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_files' AND table_name = 'registered';
+\! rm -r "$DROPPED"
+
+-- With gc.enabled = false, a drop also keeps the data files that were queued before.
+CALL busy_table('shared');
+SELECT directory('shared') AS shared, file_path AS data FROM lake.files('shared') \gset
+TRUNCATE shared;
+SELECT FROM lake.expire_snapshots('shared', now());
+SELECT FROM lake.set_properties('shared', '{"gc.enabled": "false"}');
+DROP TABLE shared;
+CALL clean();
+SELECT file = :'data' FROM files_in(:'shared') file;
+\setenv SHARED :shared
+\! rm -r "$SHARED"
+
 -- A commit that has raced with the drop does not keep the files, and neither does an aborted run.
 CALL busy_table('raced');
 SELECT directory('raced') AS raced, jsonb_set(metadata('raced'), '{metadata-log}', jsonb_build_array(
@@ -256,6 +285,15 @@ SELECT FROM put_file(:'raced' || '/metadata/00009-a.metadata.json', convert_to(:
 BEGIN;
 SELECT deleted > 0 FROM lake.process_deletions('needed_files');
 ROLLBACK;
+CALL clean();
+SELECT count(*) FROM files_in(:'raced');
+
+-- Nor does one that has lost to the last commit.
+CALL busy_table('raced');
+SELECT directory('raced') AS raced, metadata('raced') AS failed,
+  regexp_replace(metadata_file('raced'), '(/\d+)-[^/]*$', '\1-z.metadata.json') AS stray \gset
+DROP TABLE raced;
+SELECT FROM put_file(:'stray', convert_to(:'failed', 'UTF8'));
 CALL clean();
 SELECT count(*) FROM files_in(:'raced');
 
@@ -290,6 +328,33 @@ SELECT :remaining > 0, is_intact('unknown');
 DROP TABLE unknown;
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
+
+-- A copy in another directory replaces a purged source.  It has the clone's snapshot and tag, but
+-- does not refer to the clone's files.
+CALL make('original', 'id int', '', '{"write.metadata.compression-codec": "none"}');
+CALL make('copy', 'id int', '', '{"write.metadata.compression-codec": "none"}');
+INSERT INTO original VALUES (1);
+INSERT INTO copy VALUES (1);
+SELECT FROM lake.clone_table('original', 'left_behind');
+SELECT directory('original') AS original, directory('copy') AS copy \gset
+CALL edit('copy', '{table-uuid}', metadata('original') -> 'table-uuid');
+CALL edit('copy', '{refs}', metadata('original') -> 'refs');
+CALL edit('copy', '{snapshot-log}', '[]');
+CALL edit('copy', '{metadata-log}', '[]');
+CALL edit('copy', '{current-snapshot-id}', to_jsonb(head('original')));
+CALL edit('copy', '{snapshots, 0, snapshot-id}', to_jsonb(head('original')));
+DROP FOREIGN TABLE original, copy;
+SELECT FROM lake.drop_table('needed_files', 'n.original', purge => true);
+UPDATE lake.iceberg_tables SET table_name = 'original'
+WHERE catalog_name = 'needed_files' AND table_name = 'copy';
+CALL clean(NULL) \gset
+SELECT :remaining > 0, is_intact('left_behind');
+DROP TABLE left_behind;
+CALL clean();
+SELECT count(*) FROM files_in(:'original');
+SELECT FROM lake.drop_table('needed_files', 'n.original');
+\setenv COPY :copy
+\! rm -r "$COPY"
 
 -- A row that cannot be deleted does not prolong the claim, and a client cannot add one.
 CALL busy_table('source');

@@ -9,26 +9,43 @@
 #include "base/text.h"
 #include "io/location.h"
 #include "pg/cleanup/hosted_entries.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-typedef struct HostedEntry
+/* The entries whose directories have a path component of one name */
+typedef struct EntryBucket
 {
-	TableIdent	ident;
-	const char *directory;		/* of its metadata file, as the entry has it */
-	struct HostedEntry *same_key;
-} HostedEntry;
+	List	   *entries;
+} EntryBucket;
+
+static LakeBytes
+component_key(Oid server, const char *name, size_t length)
+{
+	return text_as_bytes(psprintf("%u/%.*s", server, (int) length, name));
+}
 
 /*
- * Returns the key of a metadata directory: its last two components.  Resolving the links and the
- * path_map of every entry would be slow, and those normally change only the beginning of a path.
+ * Indexes an entry by each component of its directory.  Resolving the links and the path_map of
+ * every entry would be slow, and those normally change only the beginning of a path.
  */
-static LakeBytes
-directory_key(Oid server, const char *directory)
+static void
+add_entry(HostedEntries *entries, Oid server, HostedEntry *entry)
 {
-	const char *parent = location_parent(lake_current_arena(), directory);
+	for (const char *name = entry->directory; *name != '\0'; name += strspn(name, "/"))
+	{
+		size_t		length = strcspn(name, "/");
+		LakeBytes	key = component_key(server, name, length);
+		EntryBucket *bucket = bytes_map_find(&entries->by_component, key);
 
-	return text_as_bytes(psprintf("%u/%s/%s", server, location_name(parent),
-								  location_name(directory)));
+		if (bucket == NULL)
+		{
+			bucket = palloc0(sizeof *bucket);
+			bytes_map_add(&entries->by_component, key, bucket);
+		}
+		if (bucket->entries == NIL || llast(bucket->entries) != entry)
+			bucket->entries = lappend(bucket->entries, entry);
+		name += length;
+	}
 }
 
 /* Adds all entries of a table's catalog. */
@@ -41,43 +58,45 @@ read_catalog(HostedEntries *entries, const CleanupTable *table)
 	size_t		count;
 
 	if (entries->servers == NIL)
-		bytes_map_init(&entries->by_directory, arena);
+		bytes_map_init(&entries->by_component, arena);
 	(void) table->catalog->ops->list_tables(table->catalog, arena, NULL, true, &rows, &count);
 	for (const CatalogEntry *row = rows; row < rows + count; row++)
 	{
 		HostedEntry *entry;
-		HostedEntry *first;
-		LakeBytes	key;
 
 		if (row->location == NULL)
 			continue;
 		entry = palloc0(sizeof *entry);
 		entry->ident = row->ident;
 		entry->directory = location_parent(arena, row->location);
-		key = directory_key(table->server->oid, entry->directory);
-		if ((first = bytes_map_find(&entries->by_directory, key)) == NULL)
-			bytes_map_add(&entries->by_directory, key, entry);
-		else
-		{
-			entry->same_key = first->same_key;
-			first->same_key = entry;
-		}
+		add_entry(entries, table->server->oid, entry);
 	}
 	entries->servers = lappend_oid(entries->servers, table->server->oid);
 	MemoryContextSwitchTo(caller);
 }
 
-const TableIdent *
+List *
 hosted_entries_find(HostedEntries *entries, const CleanupTable *table)
 {
-	const char *directory = cleanup_table_path(table, table->metadata_directory);
-	const HostedEntry *entry;
+	Oid			server = table->server->oid;
+	List	   *found = NIL;
 
 	Assert(catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION));
-	if (!list_member_oid(entries->servers, table->server->oid))
+	if (!list_member_oid(entries->servers, server))
 		read_catalog(entries, table);
-	entry = bytes_map_find(&entries->by_directory, directory_key(table->server->oid, directory));
-	while (entry != NULL && strcmp(cleanup_table_path(table, entry->directory), directory) != 0)
-		entry = entry->same_key;
-	return entry == NULL ? NULL : &entry->ident;
+	foreach_ptr(const char, directory, table->directories)
+	{
+		const char *name = location_name(directory);
+		const EntryBucket *bucket = bytes_map_find(&entries->by_component,
+												   component_key(server, name, strlen(name)));
+
+		if (bucket == NULL)
+			continue;
+		foreach_ptr(HostedEntry, entry, bucket->entries)
+		{
+			if (path_is_below(cleanup_table_path(table, entry->directory), directory))
+				found = lappend(found, entry);
+		}
+	}
+	return found;
 }

@@ -7,19 +7,25 @@
 #include "base/bytes_map.h"
 #include "pg/cleanup/recorded_directories.h"
 
+typedef struct HostedEntry
+{
+	TableIdent	ident;
+	const char *directory;		/* of its metadata file, as the entry has it */
+} HostedEntry;
+
 /* The catalogs that have been read so far.  Set context, and zero the rest. */
 typedef struct HostedEntries
 {
 	MemoryContext context;		/* owns all of this */
 	List	   *servers;		/* OIDs */
-	BytesMap	by_directory;
+	BytesMap	by_component;
 } HostedEntries;
 
 /*
- * Returns the name of an entry whose metadata file is in a table's metadata directory, or NULL.
+ * Returns a list of the HostedEntry whose metadata files are in or below a table's directories.
  * The table's catalog must be hosted.  The first call for a server reads its entries under the
- * active snapshot, and opens no file.  The result belongs to entries.
+ * active snapshot, and opens no file.  The list is palloc'd, and its elements belong to entries.
  */
-extern const TableIdent *hosted_entries_find(HostedEntries *entries, const CleanupTable *table);
+extern List *hosted_entries_find(HostedEntries *entries, const CleanupTable *table);
 
 #endif							/* LAKE_HOSTED_ENTRIES_H */

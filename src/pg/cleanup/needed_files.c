@@ -96,52 +96,78 @@ follows_drop(const FileCandidates *candidates, const List *last_versions, const 
 /*
  * Returns the newest version of a table that its catalog lacks, or NULL if the table is to be
  * purged.  Otherwise, another engine may have renamed it, or dropped it in order to register it
- * elsewhere.  Other candidates are passed over, since a failed commit leaves the newest file.
+ * elsewhere.  Other candidates are passed over, since a failed commit leaves the newest file.  So
+ * is a file with the number of the last version, whose commit has lost to that one.
  */
 static const LakeTable *
 open_newest_version(const FileCandidates *candidates, MetadataListing listing,
 					const List *last_versions)
 {
-	for (size_t i = listing.count; i-- > 0;)
+	const MetadataFile *last = NULL;
+
+	for (size_t i = 0; i < listing.count; i++)
 	{
-		const char *location = listing.files[i].location;
+		if (is_due_last_version(candidates, last_versions, listing.files[i].location))
+			last = &listing.files[i];
+	}
+	for (size_t i = listing.count; i-- > 0 && &listing.files[i] != last;)
+	{
+		const MetadataFile *file = &listing.files[i];
 		const LakeTable *version;
 
-		if (is_due_last_version(candidates, last_versions, location))
-			return NULL;
-		if (candidates->contains(candidates->arg, location))
+		if (candidates->contains(candidates->arg, file->location))
 			continue;
-		version = metadata_open_if_valid(candidates->table->catalog->store, location);
+		if (last != NULL && last->is_numbered && file->is_numbered &&
+			file->version == last->version)
+			continue;
+		version = metadata_open_if_valid(candidates->table->catalog->store, file->location);
 		if (version != NULL && !follows_drop(candidates, last_versions, version))
 			return version;
 	}
 	return NULL;
 }
 
+/* QueueVisitor: keeps a data or delete file of the FileCandidates. */
+static void
+keep_data_file(void *arg, const QueuedFile *file)
+{
+	const FileCandidates *candidates = arg;
+
+	if (file->kind == TABLE_FILE_DATA || file->kind == TABLE_FILE_DELETES)
+		candidates->keep(candidates->arg, file->kind, file->path, -1);
+}
+
 /*
- * Decides for a table that is to be purged.  Only the tags of its last version count, because
- * earlier ones can have those of clones that are long gone.
+ * Applies what the last versions of a dropped table say about its files.  Only their tags count,
+ * because earlier ones can have those of clones that are long gone.
  */
 static FileDecision
-decide_purge(const CleanupTable *table, const List *last_versions)
+check_last_versions(const FileCandidates *candidates, const List *last_versions)
 {
-	FileDecision decision = {0};
+	const CleanupTable *table = candidates->table;
 	const LakeTable *version = NULL;
 
 	foreach_ptr(const char, path, last_versions)
 	{
 		const char *tag;
 
-		version = metadata_open_if_valid(table->catalog->store, path);
-		if (version == NULL || (tag = holds_find_unknown_tag(version)) == NULL)
+		if ((version = metadata_open_if_valid(table->catalog->store, path)) == NULL)
 			continue;
-		decision.awaits_clone = true;
-		decision.obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag), name_from_lake(path));
-		return decision;
+		if ((tag = holds_find_unknown_tag(version)) != NULL)
+		{
+			const char *obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag), name_from_lake(path));
+
+			return (FileDecision) {.awaits_clone = true, .obstacle = obstacle};
+		}
+
+		/*
+		 * The drop has queued no data files then, but an earlier expiration
+		 * may have.
+		 */
+		if (!version->format->cleanup->allows_deletion(version))
+			deletion_queue_visit(table->uuid, keep_data_file, (void *) candidates);
 	}
-	decision.is_purged = true;
-	decision.last_version = version;
-	return decision;
+	return (FileDecision) {.is_purged = true, .last_version = version};
 }
 
 /* ---- tables that exist ---- */
@@ -239,28 +265,49 @@ keep_needed(const FileCandidates *candidates, const LakeTable *version)
 	return NULL;
 }
 
+/*
+ * Is the catalog's version somewhere else than the candidates?  It can then be a copy with other
+ * paths, which has the snapshots of the original's clones but does not refer to their files.
+ */
+static bool
+is_elsewhere(const CleanupTable *table)
+{
+	const char *directory = table_directories(lake_current_arena(), table->version)->metadata;
+
+	return strcmp(directory, table->metadata_directory) != 0;
+}
+
 FileDecision
 needed_files_decide(const FileCandidates *candidates)
 {
 	const CleanupTable *table = candidates->table;
 	const LakeTable *version = table->version;
+	const List *last_versions = NIL;
 
-	if (version == NULL && holds_delay_purge(table->uuid))
+	if (version == NULL || is_elsewhere(table))
+		last_versions = find_last_versions(table);
+	if ((version == NULL || last_versions != NIL) && holds_delay_purge(table->uuid))
 		return (FileDecision) {.awaits_clone = true};
 
 	/* An unresolved commit may yet bring files back into use. */
 	if (!RecoveryInProgress())
 		commit_intent_check_resolved(table->uuid, table->description);
-	if (version != NULL)
-		(void) ownership_check(table, candidates->scope);
-	else
+	if (version == NULL)
 	{
 		MetadataListing listing = ownership_check_dropped(table, candidates->scope);
-		const List *last_versions = find_last_versions(table);
 
 		version = open_newest_version(candidates, listing, last_versions);
 		if (version == NULL)
-			return decide_purge(table, last_versions);
+			return check_last_versions(candidates, last_versions);
+	}
+	else
+	{
+		FileDecision original;
+
+		(void) ownership_check(table, candidates->scope);
+		original = check_last_versions(candidates, last_versions);
+		if (original.awaits_clone)
+			return original;
 	}
 	return (FileDecision) {.obstacle = keep_needed(candidates, version)};
 }

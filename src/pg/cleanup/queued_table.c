@@ -12,6 +12,7 @@
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/queued_table.h"
 #include "pg/relation/access.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 /* Returns the current version of a catalog entry if it is the queued table, or else NULL. */
@@ -34,26 +35,35 @@ load_version(const CleanupTable *queued, Catalog *catalog, TableIdent ident)
 }
 
 /*
- * Looks for a hosted table under any name, and stores that in options.  Returns NULL if no entry
- * points into its directory.
+ * Looks for a hosted table under any name, and stores that in options.  Returns NULL if it has no
+ * entry that points into its directories.  Other tables may lie below them, but must not share its
+ * metadata directory.
  */
 static const LakeTable *
 load_renamed(const CleanupTable *queued, Catalog *catalog, HostedEntries *entries,
 			 LakeTableOptions *options)
 {
-	const TableIdent *ident = hosted_entries_find(entries, queued);
-	const LakeTable *version;
+	const char *directory = cleanup_table_path(queued, queued->metadata_directory);
+	List	   *found = hosted_entries_find(entries, queued);
 
-	if (ident == NULL)
-		return NULL;
-	if ((version = load_version(queued, catalog, *ident)) == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_IN_USE),
-				errmsg("the directory is in use by lake table \"%s.%s\"",
-					   name_from_lake(ident->name_space), name_from_lake(ident->name)));
-	options->name_space = ident->name_space;
-	options->table = ident->name;
-	return version;
+	foreach_ptr(const HostedEntry, entry, found)
+	{
+		const LakeTable *version = load_version(queued, catalog, entry->ident);
+
+		if (version != NULL)
+		{
+			options->name_space = entry->ident.name_space;
+			options->table = entry->ident.name;
+			return version;
+		}
+		if (strcmp(cleanup_table_path(queued, entry->directory), directory) == 0)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_IN_USE),
+					errmsg("the directory is in use by lake table \"%s.%s\"",
+						   name_from_lake(entry->ident.name_space),
+						   name_from_lake(entry->ident.name)));
+	}
+	return NULL;
 }
 
 /* Describes the table as far as the file's row does.  Its directory comes first. */
