@@ -264,6 +264,26 @@ SELECT (pg_stat_file(:'data')).size > 0;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_files' AND table_name = 'registered';
 \! rm -r "$DROPPED"
 
+-- Its entry counts, even if a copy with other paths has the table's former name.
+CALL make('moving', 'id int', '', '{"write.metadata.compression-codec": "none"}');
+CALL make('decoy', 'id int', '', '{"write.metadata.compression-codec": "none"}');
+INSERT INTO moving VALUES (1);
+SELECT metadata_file('moving') AS last, directory('moving') AS moving, directory('decoy') AS decoy,
+  file_path AS data FROM lake.files('moving') \gset
+CALL edit('decoy', '{table-uuid}', metadata('moving') -> 'table-uuid');
+DROP FOREIGN TABLE moving, decoy;
+SELECT FROM lake.drop_table('needed_files', 'n.moving', purge => true);
+UPDATE lake.iceberg_tables SET table_name = 'moving'
+WHERE catalog_name = 'needed_files' AND table_name = 'decoy';
+INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
+VALUES ('needed_files', 'n', 'registered', :'last');
+CALL clean();
+SELECT (pg_stat_file(:'data')).size > 0;
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_files' AND table_namespace = 'n';
+\setenv MOVING :moving
+\setenv DECOY :decoy
+\! rm -r "$MOVING" "$DECOY"
+
 -- With gc.enabled = false, a drop also keeps the data files that were queued before.
 CALL busy_table('shared');
 SELECT directory('shared') AS shared, file_path AS data FROM lake.files('shared') \gset
@@ -272,7 +292,7 @@ SELECT FROM lake.expire_snapshots('shared', now());
 SELECT FROM lake.set_properties('shared', '{"gc.enabled": "false"}');
 DROP TABLE shared;
 CALL clean();
-SELECT file = :'data' FROM files_in(:'shared') file;
+SELECT file = :'data' FROM files_in(:'shared') file WHERE file !~ 'avro$';
 \setenv SHARED :shared
 \! rm -r "$SHARED"
 
@@ -349,7 +369,14 @@ UPDATE lake.iceberg_tables SET table_name = 'original'
 WHERE catalog_name = 'needed_files' AND table_name = 'copy';
 CALL clean(NULL) \gset
 SELECT :remaining > 0, is_intact('left_behind');
-DROP TABLE left_behind;
+
+-- The tag alone protects them too.
+CREATE TEMP TABLE lost AS SELECT * FROM lake_private.snapshot_holds WHERE holder_name ~ 'left_behind';
+DELETE FROM lake_private.snapshot_holds WHERE holder_name ~ 'left_behind';
+CALL clean(NULL) \gset
+SELECT :remaining > 0, is_intact('left_behind');
+INSERT INTO lake_private.snapshot_holds TABLE lost;
+DROP TABLE left_behind, lost;
 CALL clean();
 SELECT count(*) FROM files_in(:'original');
 SELECT FROM lake.drop_table('needed_files', 'n.original');

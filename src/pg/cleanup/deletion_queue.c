@@ -519,15 +519,21 @@ find_purge(void *arg, const QueuedFile *file)
 	recovery->dropped_at = file->queued_at;
 }
 
+void
+deletion_queue_remove(const QueuedFile *file)
+{
+	Relation	queue = private_table_open("queued_deletions", RowExclusiveLock);
+
+	extension_table_delete(queue, &file->tuple->t_self);
+	table_close(queue, NoLock);
+}
+
 /* QueueVisitor: keeps the files that were queued together with the metadata file. */
 static void
 cancel_purge(void *arg, const QueuedFile *file)
 {
-	Relation	queue = private_table_open("queued_deletions", RowExclusiveLock);
-
 	if (file->queued_at == *(const TimestampTz *) arg)
-		extension_table_delete(queue, &file->tuple->t_self);
-	table_close(queue, NoLock);
+		deletion_queue_remove(file);
 }
 
 void

@@ -93,6 +93,9 @@ extern List *deletion_queue_versions(const char *table_uuid, bool is_redundant, 
 /* Queues a file again as an ordinary one.  The caller must delete its old row. */
 extern void deletion_queue_postpone(Relation rel, const QueuedFile *file);
 
+/* Takes a file that is being visited out of the queue. */
+extern void deletion_queue_remove(const QueuedFile *file);
+
 /* Takes those files of a table out of the queue that were added at this time. */
 extern void deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at);
 

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "io/location.h"
 #include "pg/catalog/commit_intent.h"
+#include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
@@ -127,68 +128,91 @@ open_newest_version(const FileCandidates *candidates, MetadataListing listing,
 	return NULL;
 }
 
-/* QueueVisitor: keeps a data or delete file of the FileCandidates. */
-static void
-keep_data_file(void *arg, const QueuedFile *file)
-{
-	const FileCandidates *candidates = arg;
-
-	if (file->kind == TABLE_FILE_DATA || file->kind == TABLE_FILE_DELETES)
-		candidates->keep(candidates->arg, file->kind, file->path, -1);
-}
-
 /*
- * Applies what the last versions of a dropped table say about its files.  Only their tags count,
- * because earlier ones can have those of clones that are long gone.
+ * Decides for a table that is to be purged.  Only the tags of its last version count, because
+ * earlier ones can have those of clones that are long gone.
  */
 static FileDecision
-check_last_versions(const FileCandidates *candidates, const List *last_versions)
+decide_purge(const CleanupTable *table, const List *last_versions)
 {
-	const CleanupTable *table = candidates->table;
+	FileDecision decision = {0};
 	const LakeTable *version = NULL;
 
 	foreach_ptr(const char, path, last_versions)
 	{
 		const char *tag;
 
-		if ((version = metadata_open_if_valid(table->catalog->store, path)) == NULL)
+		version = metadata_open_if_valid(table->catalog->store, path);
+		if (version == NULL || (tag = holds_find_unknown_tag(version)) == NULL)
 			continue;
-		if ((tag = holds_find_unknown_tag(version)) != NULL)
-		{
-			const char *obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag), name_from_lake(path));
-
-			return (FileDecision) {.awaits_clone = true, .obstacle = obstacle};
-		}
-
-		/*
-		 * The drop has queued no data files then, but an earlier expiration
-		 * may have.
-		 */
-		if (!version->format->cleanup->allows_deletion(version))
-			deletion_queue_visit(table->uuid, keep_data_file, (void *) candidates);
+		decision.awaits_clone = true;
+		decision.obstacle = psprintf(UNKNOWN_TAG, name_from_lake(tag), name_from_lake(path));
+		return decision;
 	}
-	return (FileDecision) {.is_purged = true, .last_version = version};
+	decision.is_purged = true;
+	decision.last_version = version;
+	return decision;
 }
 
 /* ---- tables that exist ---- */
 
 /*
- * Does a hold name a snapshot that a version lacks?  Its tag is then lost too, for example because
- * an earlier version has been registered.  Nothing tells which files that clone needs.
+ * Does the clone of a hold read this very snapshot?  A copy of the source with other paths has the
+ * same snapshot IDs, so this compares the manifest list that the clone was allowed to read.
+ */
+static bool
+is_cloned_snapshot(const CleanupTable *table, const Hold *hold, const SnapshotInfo *snapshot)
+{
+	bool		is_known = false;
+
+	if (hold->directory == NULL)
+		return true;
+	foreach_ptr(const ConfinedPath, path,
+				confinement_record(table->server, psprintf("%s/metadata", hold->directory)))
+	{
+		if (strings_equal(path->manifest_list, snapshot->manifest_list))
+			return true;
+		is_known |= path->manifest_list != NULL;
+	}
+	return !is_known;
+}
+
+/*
+ * Does a version lack a snapshot that a clone reads, for example because an earlier version or a
+ * copy has been registered?  Nothing then tells which files that clone needs.
  */
 static bool
 lacks_held_snapshot(const CleanupTable *table, const LakeTable *version)
 {
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = table->catalog->store;
+	const char *path = cleanup_table_path(table, version->metadata_location);
+	const SnapshotIndex *index = NULL;
+
 	foreach_ptr(const Hold, hold, holds_on(table->uuid))
 	{
+		const SnapshotInfo *listed;
+
 		/* A copy of the table in another catalog has the same UUID. */
-		if (hold->snapshot_id != -1 &&
-			strcmp(hold->catalog, registry_catalog_key(table->server)) == 0 &&
-			table_find_snapshot(lake_current_arena(), version, table->catalog->store,
-								hold->snapshot_id) == NULL)
+		if (hold->snapshot_id == -1 ||
+			strcmp(hold->catalog, registry_catalog_key(table->server)) != 0)
+			continue;
+		if (index == NULL)
+			index = table_snapshot_index(arena, version, store);
+		listed = snapshot_index_find(index, hold->snapshot_id);
+		if (listed != NULL && !is_cloned_snapshot(table, hold, listed))
+			return true;
+
+		/* No engine rewrites the paths in a history segment. */
+		if (listed == NULL && table_find_snapshot(arena, version, store, hold->snapshot_id) == NULL)
 			return true;
 	}
-	return false;
+
+	/*
+	 * A tag without a hold has no such record, so any version elsewhere may
+	 * be a copy.
+	 */
+	return cleanup_table_find(table, path) == NULL && holds_find_unknown_tag(version) != NULL;
 }
 
 /* Keeps the files that a version refers to, which include those of all tagged snapshots. */
@@ -265,49 +289,28 @@ keep_needed(const FileCandidates *candidates, const LakeTable *version)
 	return NULL;
 }
 
-/*
- * Is the catalog's version somewhere else than the candidates?  It can then be a copy with other
- * paths, which has the snapshots of the original's clones but does not refer to their files.
- */
-static bool
-is_elsewhere(const CleanupTable *table)
-{
-	const char *directory = table_directories(lake_current_arena(), table->version)->metadata;
-
-	return strcmp(directory, table->metadata_directory) != 0;
-}
-
 FileDecision
 needed_files_decide(const FileCandidates *candidates)
 {
 	const CleanupTable *table = candidates->table;
 	const LakeTable *version = table->version;
-	const List *last_versions = NIL;
 
-	if (version == NULL || is_elsewhere(table))
-		last_versions = find_last_versions(table);
-	if ((version == NULL || last_versions != NIL) && holds_delay_purge(table->uuid))
+	if (version == NULL && holds_delay_purge(table->uuid))
 		return (FileDecision) {.awaits_clone = true};
 
 	/* An unresolved commit may yet bring files back into use. */
 	if (!RecoveryInProgress())
 		commit_intent_check_resolved(table->uuid, table->description);
-	if (version == NULL)
+	if (version != NULL)
+		(void) ownership_check(table, candidates->scope);
+	else
 	{
 		MetadataListing listing = ownership_check_dropped(table, candidates->scope);
+		const List *last_versions = find_last_versions(table);
 
 		version = open_newest_version(candidates, listing, last_versions);
 		if (version == NULL)
-			return check_last_versions(candidates, last_versions);
-	}
-	else
-	{
-		FileDecision original;
-
-		(void) ownership_check(table, candidates->scope);
-		original = check_last_versions(candidates, last_versions);
-		if (original.awaits_clone)
-			return original;
+			return decide_purge(table, last_versions);
 	}
 	return (FileDecision) {.obstacle = keep_needed(candidates, version)};
 }

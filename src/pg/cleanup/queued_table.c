@@ -34,36 +34,61 @@ load_version(const CleanupTable *queued, Catalog *catalog, TableIdent ident)
 	return NULL;
 }
 
+/* Is this directory the one that the queue has for the table's metadata? */
+static bool
+is_queued_directory(const CleanupTable *queued, const char *directory)
+{
+	return strcmp(cleanup_table_path(queued, directory),
+				  cleanup_table_path(queued, queued->metadata_directory)) == 0;
+}
+
+/* Like load_version(), and stores the entry's name in options if it is the queued table. */
+static const LakeTable *
+load_entry(const CleanupTable *queued, Catalog *catalog, const HostedEntry *entry,
+		   LakeTableOptions *options)
+{
+	const LakeTable *version = load_version(queued, catalog, entry->ident);
+
+	if (version != NULL)
+	{
+		options->name_space = entry->ident.name_space;
+		options->table = entry->ident.name;
+	}
+	return version;
+}
+
 /*
- * Looks for a hosted table under any name, and stores that in options.  Returns NULL if it has no
- * entry that points into its directories.  Other tables may lie below them, but must not share its
- * metadata directory.
+ * Looks for a hosted table under any name, given the version under its last known one, or NULL.
+ * Copies have the same UUID, so an entry in the queued metadata directory comes first, and those
+ * that are merely below the table's directories come last.
  */
 static const LakeTable *
-load_renamed(const CleanupTable *queued, Catalog *catalog, HostedEntries *entries,
-			 LakeTableOptions *options)
+load_hosted(const CleanupTable *queued, Catalog *catalog, HostedEntries *entries,
+			LakeTableOptions *options, const LakeTable *version)
 {
-	const char *directory = cleanup_table_path(queued, queued->metadata_directory);
-	List	   *found = hosted_entries_find(entries, queued);
+	List	   *found;
 
+	if (version != NULL &&
+		is_queued_directory(queued, location_parent(lake_current_arena(),
+													version->metadata_location)))
+		return version;
+	found = hosted_entries_find(entries, queued);
 	foreach_ptr(const HostedEntry, entry, found)
 	{
-		const LakeTable *version = load_version(queued, catalog, entry->ident);
-
-		if (version != NULL)
-		{
-			options->name_space = entry->ident.name_space;
-			options->table = entry->ident.name;
-			return version;
-		}
-		if (strcmp(cleanup_table_path(queued, entry->directory), directory) == 0)
+		if (!is_queued_directory(queued, entry->directory))
+			continue;
+		queued->catalog->store->limit = NULL;
+		if ((version = load_entry(queued, catalog, entry, options)) == NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_IN_USE),
 					errmsg("the directory is in use by lake table \"%s.%s\"",
 						   name_from_lake(entry->ident.name_space),
 						   name_from_lake(entry->ident.name)));
+		return version;
 	}
-	return NULL;
+	for (int i = 0; version == NULL && i < list_length(found); i++)
+		version = load_entry(queued, catalog, list_nth(found, i), options);
+	return version;
 }
 
 /* Describes the table as far as the file's row does.  Its directory comes first. */
@@ -104,8 +129,8 @@ queued_table_find(const QueuedFile *file, const LakeServerOptions *server, Objec
 		access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
 	version = load_version(queued, catalog, options_ident(options));
-	if (version == NULL && catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
-		version = load_renamed(queued, catalog, entries, options);
+	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		version = load_hosted(queued, catalog, entries, options, version);
 	if (version == NULL)
 		return queued;
 	table = cleanup_table_make(server, options, catalog, version);

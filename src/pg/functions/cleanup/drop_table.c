@@ -18,6 +18,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
+#include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -93,6 +94,18 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 	}
 }
 
+/*
+ * QueueVisitor: takes a file that may hold data out of a server's queue.  gc.enabled protects
+ * those that were queued before it was set too, and nothing checks it once the table is gone.
+ */
+static void
+keep_contents(void *server_name, const QueuedFile *file)
+{
+	if (strcmp(file->server, server_name) == 0 && !file->is_in_log &&
+		file_class(file->kind, location_name(file->path)) == FILE_CLASS_CONTENTS)
+		deletion_queue_remove(file);
+}
+
 /* QueueVisitor: adds the name of a history file to a BytesMap. */
 static void
 note_history_file(void *names, const QueuedFile *file)
@@ -135,17 +148,20 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 	Purge		purge = {deletion_queue_begin(dropped)};
 	TimestampTz queued_at = deletion_queue_time(purge.queue);
 	bool		is_clone = table_property(arena, table, PROPERTY_CLONE_OF) != NULL;
+	VisitScope	scope = VISIT_METADATA;
 	size_t		missing;
 
 	if (table->format->cleanup->list_metadata != NULL)
 		purge.last_version = table->metadata_location;
-	queue_old_versions(&purge, listing);
 	if (with_contents)
+	{
+		scope = is_clone ? VISIT_UNSHARED : VISIT_ALL;
 		visit_lost_segments(store, table, queue_file, &purge);
-	missing = table_visit_files(arena, store, table,
-								is_clone ? VISIT_UNSHARED :
-								with_contents ? VISIT_ALL : VISIT_METADATA,
-								queue_file, &purge);
+	}
+	else if (table->uuid != NULL)
+		deletion_queue_visit(table->uuid, keep_contents, server->servername);
+	queue_old_versions(&purge, listing);
+	missing = table_visit_files(arena, store, table, scope, queue_file, &purge);
 	deletion_queue_end(purge.queue);
 
 	/* Nobody expects the files of a clone's source to be deleted. */
