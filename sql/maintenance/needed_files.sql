@@ -289,8 +289,15 @@ CALL busy_table('shared');
 SELECT directory('shared') AS shared, file_path AS data FROM lake.files('shared') \gset
 TRUNCATE shared;
 SELECT FROM lake.expire_snapshots('shared', now());
+SELECT try($$SELECT lake.set_properties('shared', '{"gc.enabled": "false"}'); DROP TABLE shared$$);
 SELECT FROM lake.set_properties('shared', '{"gc.enabled": "false"}');
+-- The rows of another server count, but not those of a copy in another directory.
+UPDATE lake.deletion_queue SET server = 'needed_second' WHERE table_name = 'shared' AND kind = 'data';
+INSERT INTO lake_private.queued_deletions (server, table_uuid, path, kind, table_location,
+  metadata_directory, table_namespace, table_name)
+VALUES ('needed_second', metadata('shared') ->> 'table-uuid', '/copy/a', 'data', '/copy', '/copy', 'n', 'copy');
 DROP TABLE shared;
+DELETE FROM lake.deletion_queue WHERE server = 'needed_second' RETURNING path;
 CALL clean();
 SELECT file = :'data' FROM files_in(:'shared') file WHERE file !~ 'avro$';
 \setenv SHARED :shared
@@ -370,16 +377,19 @@ WHERE catalog_name = 'needed_files' AND table_name = 'copy';
 CALL clean(NULL) \gset
 SELECT :remaining > 0, is_intact('left_behind');
 
--- The tag alone protects them too.
+-- The tag alone protects them too, even after the copy has lost the name.
 CREATE TEMP TABLE lost AS SELECT * FROM lake_private.snapshot_holds WHERE holder_name ~ 'left_behind';
 DELETE FROM lake_private.snapshot_holds WHERE holder_name ~ 'left_behind';
+CALL clean(NULL) \gset
+UPDATE lake.iceberg_tables SET table_name = 'copy'
+WHERE catalog_name = 'needed_files' AND table_name = 'original';
 CALL clean(NULL) \gset
 SELECT :remaining > 0, is_intact('left_behind');
 INSERT INTO lake_private.snapshot_holds TABLE lost;
 DROP TABLE left_behind, lost;
 CALL clean();
 SELECT count(*) FROM files_in(:'original');
-SELECT FROM lake.drop_table('needed_files', 'n.original');
+SELECT FROM lake.drop_table('needed_files', 'n.copy');
 \setenv COPY :copy
 \! rm -r "$COPY"
 

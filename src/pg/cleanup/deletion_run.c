@@ -470,7 +470,10 @@ delete_file(void *arg)
 		problem = "The path does not end in a file name.";
 	if (problem == NULL && row->is_in_log && group->keeps_log)
 		problem = "An earlier file of the table has not been deleted.";
-	if (problem == NULL && row->class != FILE_CLASS_VERSION && group->decision.obstacle != NULL)
+
+	/* A last version is not superseded, and can have the only tag of a clone. */
+	if (problem == NULL && group->decision.obstacle != NULL &&
+		(row->class != FILE_CLASS_VERSION || row->is_last_version))
 		problem = describe_obstacle(group);
 	if (problem == NULL)
 	{

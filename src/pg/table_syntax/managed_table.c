@@ -284,6 +284,22 @@ report_recovery(const Followed *followed)
 					quote_literal_cstr(name_from_lake(options->table)), key));
 }
 
+/* Raises an error if the drop would discard an uncommitted change that protects the files. */
+static void
+check_protection_committed(const Followed *followed, const PendingTable *log)
+{
+	const CleanupOps *cleanup = followed->table->format->cleanup;
+
+	if (log != NULL && pending_has_changes(log) && cleanup->allows_deletion(followed->table) &&
+		!cleanup->allows_deletion(log->relation->table))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot drop lake table \"%s\" in the transaction that sets gc.enabled to false",
+					   name_from_lake(options_table_name(&followed->options))),
+				errdetail("The drop would discard that change, and delete the data files."),
+				errhint("Commit the change first."));
+}
+
 /* Files that may have another owner, as in a copy of the database, do not prevent the drop. */
 static void
 drop_transactional(Followed *followed)
@@ -299,6 +315,7 @@ drop_transactional(Followed *followed)
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
 		ReThrowError(error);
+	check_protection_committed(followed, log);
 	if (followed->options.location != NULL)
 		directories_rename(&followed->server_options, ident, NULL);
 	else

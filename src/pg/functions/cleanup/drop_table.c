@@ -95,13 +95,14 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 }
 
 /*
- * QueueVisitor: takes a file that may hold data out of a server's queue.  gc.enabled protects
- * those that were queued before it was set too, and nothing checks it once the table is gone.
+ * QueueVisitor: takes a file of a CleanupTable out of the queue if it may hold data.  gc.enabled
+ * protects those that were queued before it was set too, and nothing checks it once the table is
+ * gone.  The directory identifies the table, since a copy has the same UUID.
  */
 static void
-keep_contents(void *server_name, const QueuedFile *file)
+keep_contents(void *table, const QueuedFile *file)
 {
-	if (strcmp(file->server, server_name) == 0 && !file->is_in_log &&
+	if (cleanup_table_find(table, file->directory) != NULL && !file->is_in_log &&
 		file_class(file->kind, location_name(file->path)) == FILE_CLASS_CONTENTS)
 		deletion_queue_remove(file);
 }
@@ -159,7 +160,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		visit_lost_segments(store, table, queue_file, &purge);
 	}
 	else if (table->uuid != NULL)
-		deletion_queue_visit(table->uuid, keep_contents, server->servername);
+		deletion_queue_visit(table->uuid, keep_contents, dropped);
 	queue_old_versions(&purge, listing);
 	missing = table_visit_files(arena, store, table, scope, queue_file, &purge);
 	deletion_queue_end(purge.queue);
