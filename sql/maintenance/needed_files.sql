@@ -291,13 +291,16 @@ TRUNCATE shared;
 SELECT FROM lake.expire_snapshots('shared', now());
 SELECT try($$SELECT lake.set_properties('shared', '{"gc.enabled": "false"}'); DROP TABLE shared$$);
 SELECT FROM lake.set_properties('shared', '{"gc.enabled": "false"}');
--- The rows of another server count, but not those of a copy in another directory.
-UPDATE lake.deletion_queue SET server = 'needed_second' WHERE table_name = 'shared' AND kind = 'data';
+-- The directory that a row names does not matter, but the catalog does.
+UPDATE lake_private.queued_deletions SET table_location = '/former'
+WHERE table_name = 'shared' AND kind = 'data';
+CREATE SERVER needed_second FOREIGN DATA WRAPPER lakefdw;
 INSERT INTO lake_private.queued_deletions (server, table_uuid, path, kind, table_location,
   metadata_directory, table_namespace, table_name)
 VALUES ('needed_second', metadata('shared') ->> 'table-uuid', '/copy/a', 'data', '/copy', '/copy', 'n', 'copy');
 DROP TABLE shared;
 DELETE FROM lake.deletion_queue WHERE server = 'needed_second' RETURNING path;
+DROP SERVER needed_second;
 CALL clean();
 SELECT file = :'data' FROM files_in(:'shared') file WHERE file !~ 'avro$';
 \setenv SHARED :shared
@@ -353,6 +356,26 @@ DELETE FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknow
 CALL clean(NULL) \gset
 SELECT :remaining > 0, is_intact('unknown');
 DROP TABLE unknown;
+CALL clean();
+SELECT count(*) FROM files_in(:'source');
+
+-- Likewise if another engine has registered a version from before the clone.
+CALL busy_table('source');
+SELECT metadata_file('source') AS untagged, directory('source') AS source \gset
+INSERT INTO source VALUES (2);
+SELECT FROM lake.clone_table('source', 'unknown');
+DROP TABLE source;
+CREATE TEMP TABLE lost AS
+SELECT * FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
+DELETE FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
+INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
+VALUES ('needed_files', 'needed_files', 'source', :'untagged');
+CALL clean(NULL) \gset
+SELECT :remaining > 0, is_intact('unknown');
+INSERT INTO lake_private.snapshot_holds TABLE lost;
+DROP TABLE unknown, lost;
+CALL clean();
+SELECT FROM lake.drop_table('needed_files', 'needed_files.source', purge => true);
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 

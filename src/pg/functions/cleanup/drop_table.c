@@ -94,16 +94,30 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 	}
 }
 
+/* Is a row's server this one, or another of the same catalog? */
+static bool
+is_in_catalog(const LakeServerOptions *server, const QueuedFile *file)
+{
+	Oid			oid = get_foreign_server_oid(file->server, true);
+	LakeServerOptions other;
+
+	if (!OidIsValid(oid) || oid == server->oid)
+		return OidIsValid(oid);
+	options_get_server(oid, &other);
+	return strcmp(registry_catalog_key(&other), registry_catalog_key(server)) == 0;
+}
+
 /*
- * QueueVisitor: takes a file of a CleanupTable out of the queue if it may hold data.  gc.enabled
- * protects those that were queued before it was set too, and nothing checks it once the table is
- * gone.  The directory identifies the table, since a copy has the same UUID.
+ * QueueVisitor: takes a file out of the queue if it may hold data.  gc.enabled protects those that
+ * were queued before it was set too, and nothing checks it once the table is gone.  The directory
+ * does not matter, since the table may have had others.  At worst, a copy's files become orphans.
  */
 static void
-keep_contents(void *table, const QueuedFile *file)
+keep_contents(void *server, const QueuedFile *file)
 {
-	if (cleanup_table_find(table, file->directory) != NULL && !file->is_in_log &&
-		file_class(file->kind, location_name(file->path)) == FILE_CLASS_CONTENTS)
+	if (!file->is_in_log &&
+		file_class(file->kind, location_name(file->path)) == FILE_CLASS_CONTENTS &&
+		is_in_catalog(server, file))
 		deletion_queue_remove(file);
 }
 
@@ -160,7 +174,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		visit_lost_segments(store, table, queue_file, &purge);
 	}
 	else if (table->uuid != NULL)
-		deletion_queue_visit(table->uuid, keep_contents, dropped);
+		deletion_queue_visit(table->uuid, keep_contents, (void *) catalog);
 	queue_old_versions(&purge, listing);
 	missing = table_visit_files(arena, store, table, scope, queue_file, &purge);
 	deletion_queue_end(purge.queue);
