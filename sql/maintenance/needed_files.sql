@@ -379,6 +379,23 @@ SELECT FROM lake.drop_table('needed_files', 'needed_files.source', purge => true
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 
+-- The tag of a clone that has ended is no obstacle then, even after further commits.
+CALL busy_table('source');
+SELECT metadata_file('source') AS untagged, directory('source') AS source \gset
+SELECT FROM lake.clone_table('source', 'ended');
+DROP TABLE ended;
+CALL clean();
+DROP TABLE source;
+INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
+VALUES ('needed_files', 'needed_files', 'source', :'untagged');
+CREATE FOREIGN TABLE source () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
+SELECT FROM lake.create_tag('source', 'later');
+SELECT blocked_by('source');
+CALL clean();
+DROP TABLE source;
+CALL clean();
+SELECT count(*) FROM files_in(:'source');
+
 -- A copy in another directory replaces a purged source.  It has the clone's snapshot and tag, but
 -- does not refer to the clone's files.
 CALL make('original', 'id int', '', '{"write.metadata.compression-codec": "none"}');

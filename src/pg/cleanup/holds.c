@@ -39,6 +39,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/dropped_tables.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
@@ -496,6 +497,28 @@ holds_check_change(const LakeRelation *relation, const LakeTable *after, bool is
 	check_unknown_clones(relation, after, is_drop_tag);
 }
 
+/* QueueVisitor: sets a bool if the file is the last version of a purged table. */
+static void
+note_purged(void *is_purged, const QueuedFile *file)
+{
+	*(bool *) is_purged |= file->is_last_version;
+}
+
+/*
+ * Is a hold's tag gone from a version of its source?  If another engine has registered that after
+ * a purge, the purged version can still have the tag.
+ */
+static bool
+is_tag_gone(const Hold *hold, const LakeTable *version)
+{
+	bool		is_purged = false;
+
+	if (table_find_ref(lake_current_arena(), version, hold_tag(hold)) != NULL)
+		return false;
+	deletion_queue_visit(hold->source_uuid, note_purged, &is_purged);
+	return !is_purged;
+}
+
 /* A copy of the table in another catalog has the same UUID, but tags of its own. */
 static void
 forget_ended(const LakeServerOptions *server, const char *uuid, const LakeTable *version)
@@ -504,8 +527,7 @@ forget_ended(const LakeServerOptions *server, const char *uuid, const LakeTable 
 	{
 		if (hold->kept_until == HOLD_ENDED &&
 			strcmp(hold->catalog, registry_catalog_key(server)) == 0 &&
-			(version == NULL ||
-			 table_find_ref(lake_current_arena(), version, hold_tag(hold)) == NULL))
+			(version == NULL || is_tag_gone(hold, version)))
 			delete_row(hold);
 	}
 }

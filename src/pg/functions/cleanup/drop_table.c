@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
@@ -94,30 +95,36 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 	}
 }
 
-/* Is a row's server this one, or another of the same catalog? */
+/*
+ * Does a row with a table's UUID belong to that table?  Its server can be another one of the same
+ * catalog or directory, but not that of a role which the table could merely be imitating.
+ */
 static bool
-is_in_catalog(const LakeServerOptions *server, const QueuedFile *file)
+is_queued_for(const CleanupTable *table, const QueuedFile *file)
 {
+	const LakeServerOptions *server = table->server;
 	Oid			oid = get_foreign_server_oid(file->server, true);
 	LakeServerOptions other;
 
 	if (!OidIsValid(oid) || oid == server->oid)
 		return OidIsValid(oid);
 	options_get_server(oid, &other);
-	return strcmp(registry_catalog_key(&other), registry_catalog_key(server)) == 0;
+	return has_privs_of_role(server->owner, other.owner) &&
+		(cleanup_table_find(table, file->directory) != NULL ||
+		 strcmp(registry_catalog_key(&other), registry_catalog_key(server)) == 0);
 }
 
 /*
- * QueueVisitor: takes a file out of the queue if it may hold data.  gc.enabled protects those that
- * were queued before it was set too, and nothing checks it once the table is gone.  The directory
- * does not matter, since the table may have had others.  At worst, a copy's files become orphans.
+ * QueueVisitor: takes a file of a CleanupTable out of the queue if it may hold data.  gc.enabled
+ * protects those that were queued before it was set too, and nothing checks it once the table is
+ * gone.  This includes other directories, since the table may have moved.
  */
 static void
-keep_contents(void *server, const QueuedFile *file)
+keep_contents(void *table, const QueuedFile *file)
 {
 	if (!file->is_in_log &&
 		file_class(file->kind, location_name(file->path)) == FILE_CLASS_CONTENTS &&
-		is_in_catalog(server, file))
+		is_queued_for(table, file))
 		deletion_queue_remove(file);
 }
 
@@ -174,7 +181,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		visit_lost_segments(store, table, queue_file, &purge);
 	}
 	else if (table->uuid != NULL)
-		deletion_queue_visit(table->uuid, keep_contents, (void *) catalog);
+		deletion_queue_visit(table->uuid, keep_contents, dropped);
 	queue_old_versions(&purge, listing);
 	missing = table_visit_files(arena, store, table, scope, queue_file, &purge);
 	deletion_queue_end(purge.queue);
