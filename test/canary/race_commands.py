@@ -121,5 +121,6 @@ KNOWN = [
     "restoring none drop_by_target clean_own",
     "managed none drop tune_parent",
     "managed none give sync",
+    "partitioned none remirror clean",
     "tiered_keyless none tune truncate",
 ]

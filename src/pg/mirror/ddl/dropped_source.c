@@ -118,16 +118,20 @@ throw_unwritten(const Mirror *mirror, const ErrorData *cause)
 static void
 probe_lake(void *mirror)
 {
-	refresh_probe_lake(mirror);
+	if (mirror_may_write(mirror) && lacks_changes(mirror))
+		refresh_probe_lake(mirror);
 }
 
 void
 dropped_source_probe(Mirror *mirror)
 {
-	const ErrorData *error;
+	const ErrorData *error = lake_try(probe_lake, mirror);
 
-	if (mirror_may_write(mirror) && lacks_changes(mirror) &&
-		(error = lake_try(probe_lake, mirror)) != NULL)
+	/*
+	 * The mirror is not locked yet, so other errors may only mean that it has
+	 * been dropped.
+	 */
+	if (error != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
 		throw_unwritten(mirror, error);
 }
 
