@@ -29,6 +29,7 @@
 
 #include "base/bytes_map.h"
 #include "base/text.h"
+#include "io/file.h"
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/confinement.h"
@@ -557,7 +558,15 @@ static void
 queue_leftovers(void *arg)
 {
 	QueueGroup *group = ((const QueueRun *) arg)->group;
+	LakeFileStatus status;
 
+	/*
+	 * An aborted run may have deleted it, and on an object store its
+	 * directory too.
+	 */
+	if (!lake_file_find_status(group->store, lake_current_arena(), group->last_version->path,
+							   &status))
+		return;
 	if (leftover_files_queue(group->table, group->decision.last_version, group->last_version) > 0)
 		group->keeps_last_version = true;
 }
