@@ -471,7 +471,7 @@ def check_widening():
 
 
 def check_feigned_drop():
-    """A table stays confined if its files make the deletion queue take it for purged."""
+    """A table stays confined if its files pose as those of a purged table."""
     table = Table()
     client.run(f"TRUNCATE {table.name}")
     current = table.metadata()
@@ -488,7 +488,7 @@ def check_feigned_drop():
     for path in table.metadata(), bait:
         path.write_text(json.dumps(metadata | {"format-version": 1}))
     admin.run("SELECT lake.process_deletions()")
-    check("the bait was taken", not bait.exists())
+    check("the bait stays while the catalog has an entry in its directory", bait.exists())
     check("the record of a live table", "confined" in admin.column(
         "SELECT kind FROM lake.table_directories WHERE directory = %s", str(table.root)))
 
