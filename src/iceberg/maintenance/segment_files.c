@@ -12,7 +12,7 @@
  * anchor.  The snapshots of that one segment must then be read.
  *
  * 3. A listed file can be in use again when its segment expires, for example because a client has
- * added it anew.  It is only a candidate for deletion.  The usual cause is a restored snapshot, so
+ * added it back.  It is only a candidate for deletion.  The usual cause is a restored snapshot, so
  * the index records those, and their files are not even queued.
  */
 #include "avro/avro_writer.h"
