@@ -31,12 +31,15 @@ WHERE classid = 'pg_catalog.pg_proc'::regclass AND deptype = 'i'
 COMMENT ON COLUMN lake.deletion_queue.written_at IS
   'time when a superseded metadata file was written; infinity for the last one of a dropped table';
 
+-- Finds the purged tables, which other engines must not register.
+CREATE INDEX deletion_queue_written ON lake_private.queued_deletions (written_at);
+
 -- ---- dumps and restores ----
 
-CREATE FUNCTION lake_private.lakefdw_restore_entry() RETURNS trigger
+CREATE FUNCTION lake_private.lakefdw_admit_entry() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake_private.lakefdw_restore_entry() IS
-  'internal: releases the catalog when it receives a row from a dump or a subscription';
+COMMENT ON FUNCTION lake_private.lakefdw_admit_entry() IS
+  'internal: releases the catalog if a row comes from a dump or a subscription, and checks other rows';
 
 -- The library keeps triggers of this name enabled, despite pg_restore --disable-triggers.  An
 -- administrator may have dropped the tables.
@@ -50,7 +53,7 @@ BEGIN
       (to_regclass('lake.iceberg_namespace_properties'))
   LOOP
     EXECUTE format('CREATE TRIGGER restore_state BEFORE INSERT ON %s FOR EACH ROW
-      EXECUTE FUNCTION lake_private.lakefdw_restore_entry()', rel);
+      EXECUTE FUNCTION lake_private.lakefdw_admit_entry()', rel);
     EXECUTE format('ALTER TABLE %s ENABLE ALWAYS TRIGGER restore_state', rel);
   END LOOP;
 END

@@ -68,6 +68,12 @@ CREATE PROCEDURE expire_elsewhere(name text, condition text) LANGUAGE sql AS $$
       'action', 'remove-snapshots', 'snapshot-ids', jsonb_path_query_array(metadata(name),
         format('$.snapshots[*] ? (%s)."snapshot-id"', condition)::jsonpath))))::text)
 $$;
+-- Registers a table as another engine does in a catalog that lacks our trigger.
+CREATE PROCEDURE register_unnoticed(namespace text, name text, location text) LANGUAGE sql AS $$
+  INSERT INTO lake.iceberg_tables VALUES ('needed_files', namespace, name);
+  UPDATE lake.iceberg_tables SET metadata_location = location
+  WHERE (catalog_name, table_namespace, table_name) = ('needed_files', namespace, name);
+$$;
 CREATE FUNCTION clone_tag(rel regclass) RETURNS text
   RETURN (SELECT name FROM lake.refs(rel) WHERE name ~ '^lakefdw-clone-');
 
@@ -247,6 +253,22 @@ CALL clean();
 CREATE FOREIGN TABLE revived () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 SELECT is_intact('revived'), id FROM revived;
 
+-- It cannot register any version of a purged table, in any catalog, until the purge is canceled.
+-- A new table in the same directory is accepted.
+CALL busy_table('purged');
+SELECT metadata_file('purged') AS earlier \gset
+INSERT INTO purged VALUES (2);
+SELECT metadata_file('purged') AS last, directory('purged') AS purged \gset
+DROP TABLE purged;
+CREATE FUNCTION try_entry(location text) RETURNS text
+  RETURN try(format($$INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 't', %L)$$, location));
+SELECT try_entry(location) FROM unnest(ARRAY[:'last', :'earlier', 'file://' || :'last',
+  :'purged' || '/metadata/00000-new.metadata.json', '']) location;
+SELECT FROM lake.undrop_table('needed_files.purged');
+SELECT try_entry(:'last');
+DROP TABLE purged;
+CALL clean();
+
 -- It has registered a dropped table, and moved the metadata to another subdirectory.
 CALL busy_table('dropped');
 SELECT metadata('dropped') AS last, directory('dropped') AS dropped, file_path AS data
@@ -257,8 +279,7 @@ DROP TABLE dropped;
 SELECT :'dropped' || '/versions/00009-a.metadata.json' AS current \gset
 SELECT FROM put_file(:'current', convert_to(jsonb_set(:'last', '{properties, write.metadata.path}',
   to_jsonb(:'dropped' || '/versions'))::text, 'UTF8'));
-INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
-VALUES ('needed_files', 'needed_files', 'registered', :'current');
+CALL register_unnoticed('needed_files', 'registered', :'current');
 CALL clean();
 SELECT (pg_stat_file(:'data')).size > 0;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_files' AND table_name = 'registered';
@@ -275,8 +296,7 @@ DROP FOREIGN TABLE moving, decoy;
 SELECT FROM lake.drop_table('needed_files', 'n.moving', purge => true);
 UPDATE lake.iceberg_tables SET table_name = 'moving'
 WHERE catalog_name = 'needed_files' AND table_name = 'decoy';
-INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
-VALUES ('needed_files', 'n', 'registered', :'last');
+CALL register_unnoticed('n', 'registered', :'last');
 CALL clean();
 SELECT (pg_stat_file(:'data')).size > 0;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_files' AND table_namespace = 'n';
@@ -368,8 +388,7 @@ DROP TABLE source;
 CREATE TEMP TABLE lost AS
 SELECT * FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
 DELETE FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
-INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
-VALUES ('needed_files', 'needed_files', 'source', :'untagged');
+CALL register_unnoticed('needed_files', 'source', :'untagged');
 CALL clean(NULL) \gset
 SELECT :remaining > 0, is_intact('unknown');
 INSERT INTO lake_private.snapshot_holds TABLE lost;
@@ -386,8 +405,7 @@ SELECT FROM lake.clone_table('source', 'ended');
 DROP TABLE ended;
 CALL clean();
 DROP TABLE source;
-INSERT INTO lake.iceberg_tables (catalog_name, table_namespace, table_name, metadata_location)
-VALUES ('needed_files', 'needed_files', 'source', :'untagged');
+CALL register_unnoticed('needed_files', 'source', :'untagged');
 CREATE FOREIGN TABLE source () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 SELECT FROM lake.create_tag('source', 'later');
 SELECT blocked_by('source');

@@ -22,6 +22,7 @@
 #include "catalog/pg_namespace.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
+#include "executor/spi.h"
 #include "foreign/foreign.h"
 #include "funcapi.h"
 #include "miscadmin.h"
@@ -38,15 +39,17 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/config/option_value.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_dump_state);
 PG_FUNCTION_INFO_V1(lakefdw_restore_state);
-PG_FUNCTION_INFO_V1(lakefdw_restore_entry);
+PG_FUNCTION_INFO_V1(lakefdw_admit_entry);
 
 /* The columns of lake.saved_state */
 enum
@@ -475,11 +478,26 @@ lakefdw_restore_state(PG_FUNCTION_ARGS)
 }
 
 /*
+ * Raises an error if another engine's new row registers a purged table.  That engine cannot cancel
+ * the purge, and could move the table's metadata to where the deletion run would not find it.
+ */
+static void
+check_new_entry(const TriggerData *trigger)
+{
+	TupleDesc	columns = RelationGetDescr(trigger->tg_relation);
+	int			column = SPI_fnumber(columns, "metadata_location");
+	const char *location = column > 0 ? SPI_getvalue(trigger->tg_trigtuple, columns, column) : NULL;
+
+	if (location != NULL)
+		deletion_queue_check_unpurged(name_to_lake(location));
+}
+
+/*
  * The trigger of the hosted catalog's tables: releases the catalog if the row comes from another
  * database.  Other engines insert rows too, and only the session tells those apart.
  */
 Datum
-lakefdw_restore_entry(PG_FUNCTION_ARGS)
+lakefdw_admit_entry(PG_FUNCTION_ARGS)
 {
 	const TriggerData *trigger = get_trigger(fcinfo);
 
@@ -489,5 +507,7 @@ lakefdw_restore_entry(PG_FUNCTION_ARGS)
 		catalog_identity_release();
 	else if (session_restores_dump())
 		(void) begin_restore(fcinfo);
+	else
+		check_new_entry(trigger);
 	PG_RETURN_POINTER(trigger->tg_trigtuple);
 }

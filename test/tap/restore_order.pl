@@ -233,11 +233,11 @@ is(error_of('copy', "$as_dump CREATE TABLE migrated (id int) USING iceberg WITH 
 	RESET ALL; INSERT INTO migrated VALUES (1)"), '', '... nor does a migration with the settings of a dump');
 
 # Our insertions fire the trigger, so nobody else may choose what it runs.
-foreach my $replacement ('WHEN (NEW.table_name <> \'\') EXECUTE FUNCTION lake_private.lakefdw_restore_entry()',
-	'EXECUTE FUNCTION lakefdw_restore_entry()')
+foreach my $replacement ('WHEN (NEW.table_name <> \'\') EXECUTE FUNCTION lake_private.lakefdw_admit_entry()',
+	'EXECUTE FUNCTION lakefdw_admit_entry()')
 {
 	like(error_of('copy', "BEGIN;
-		CREATE FUNCTION lakefdw_restore_entry() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+		CREATE FUNCTION lakefdw_admit_entry() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
 		CREATE OR REPLACE TRIGGER restore_state BEFORE INSERT ON lake.iceberg_tables FOR EACH ROW $replacement;
 		CREATE TABLE trapped (id int) USING iceberg WITH (server = 'lake'); COMMIT"),
 		qr/it has triggers/, "a replaced trigger is refused: $replacement");

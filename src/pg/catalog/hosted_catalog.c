@@ -277,7 +277,7 @@ is_own_trigger(const Trigger *trigger)
 	/* Our insertions fire this one, so it must not have another role's code. */
 	return events == TRIGGER_TYPE_INSERT && trigger->tgqual == NULL &&
 		get_func_namespace(trigger->tgfoid) == get_namespace_oid(PRIVATE_SCHEMA, false) &&
-		strcmp(get_func_name(trigger->tgfoid), "lakefdw_restore_entry") == 0;
+		strcmp(get_func_name(trigger->tgfoid), "lakefdw_admit_entry") == 0;
 }
 
 /*
