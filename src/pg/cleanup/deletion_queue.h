@@ -106,7 +106,7 @@ extern void deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at)
 extern void deletion_queue_recover(const CleanupTable *table);
 
 /*
- * Raises 55000 if the metadata file at this location, in UTF-8, is queued as part of a purged table.
+ * Raises 55000 if the metadata file at this location, in UTF-8, belongs to a purged table.
  * Opens no file, and reads only the last versions in the queue and the rows of that table.
  */
 extern void deletion_queue_check_unpurged(const char *metadata_location);

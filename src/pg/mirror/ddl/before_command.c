@@ -1,0 +1,482 @@
+/*
+ * Preparing mirrors for a DDL command on their sources.
+ *
+ * Once the command has run, the rows of a dropped table are gone, and it is too late to take locks
+ * in a safe order.  follow.c states the rules, and does the rest after the command.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/syscache.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/ddl/ddl_event.h"
+#include "pg/ddl/type_users.h"
+#include "pg/mirror/ddl/before_command.h"
+#include "pg/mirror/ddl/dropped_source.h"
+#include "pg/mirror/ddl/follow_columns.h"
+#include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/refresh.h"
+#include "pg/mirror/stale_rows.h"
+#include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/late_rows.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
+
+/*
+ * The tables that a DROP or DETACH has been prepared for.  Event triggers can
+ * nest such commands.
+ */
+typedef struct Leaving
+{
+	const Node *statement;		/* only compared, since it may have failed */
+	TimestampTz start;			/* of the client's statement */
+	List	   *tables;
+} Leaving;
+
+/* In TopMemoryContext */
+static List *leavings = NIL;
+
+static void
+remember_leaving(const Node *statement, const List *tables)
+{
+	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
+	Leaving		leaving = {statement, GetCurrentStatementStartTimestamp(), list_copy(tables)};
+
+	leavings = lappend_copy(leavings, leaving);
+	MemoryContextSwitchTo(caller);
+}
+
+List *
+leaving_tables(const Node *statement)
+{
+	List	   *tables = NIL;
+
+	foreach_ptr(const Leaving, leaving, leavings)
+		tables = list_concat(tables, leaving->statement == statement ? leaving->tables : NIL);
+	return tables;
+}
+
+/* Forgets earlier commands, one of which may have had the address of this statement. */
+static void
+forget_leaving(const Node *statement)
+{
+	ListCell   *cell;
+
+	foreach(cell, leavings)
+	{
+		Leaving    *leaving = lfirst(cell);
+
+		if (leaving->statement != statement &&
+			leaving->start == GetCurrentStatementStartTimestamp())
+			continue;
+		list_free(leaving->tables);
+		pfree(leaving);
+		leavings = foreach_delete_current(leavings, cell);
+	}
+}
+
+/*
+ * pg_restore --table drops a source without dropping its triggers first.  If the mirror ended, it
+ * would forget the boundary that protects its cold rows from the older ones in the dump.
+ */
+static void
+source_is_replaced(const Node *statement, const Mirror *mirror)
+{
+	Timestamp	boundary = mirror_latest_boundary(mirror).value;
+	TieringState tiering;
+
+	ddl_protect_main("drop the source of", get_rel_name(mirror->target));
+	privilege_check_owner(mirror->source);
+	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
+	remember_leaving(statement, list_make1_oid(mirror->source));
+	tiering = mirror_state_read(mirror->target, NULL).tiering;
+	tiering.boundary = boundary;
+	mirror_state_set_tiering(mirror->target, &tiering);
+	mirror_detach(mirror_of_target(mirror->target), _("A restore has dropped its source."));
+}
+
+/*
+ * Prepares for DROP or DETACH of a partition, while its rows can still be read.  Takes the locks
+ * that the command will take.
+ */
+static void
+partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
+{
+	Oid			parent = relation_partition_parent(relid);
+	List	   *prepared = NIL;
+	List	   *tables;
+	ListCell   *mirror;
+	ListCell   *table;
+
+	if (mirrors_containing(parent) == NIL)
+		return;
+	mirror_check_not_nested();
+	foreach(mirror, mirrors_containing(parent))
+	{
+		if (!is_tiered(lfirst(mirror)))
+			continue;
+
+		/*
+		 * The partition would leave in one transaction, and stop changing in
+		 * another.
+		 */
+		if (mode != AccessExclusiveLock)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot detach a partition of a tiered table concurrently"),
+					errhint("Omit CONCURRENTLY."));
+		cold_partition_leave(((Mirror *) lfirst(mirror))->target, relid,
+							 IsA(statement, AlterTableStmt) ? DEPARTURE_DETACH : DEPARTURE_DROP);
+		prepared = lappend_oid(prepared, ((Mirror *) lfirst(mirror))->target);
+	}
+	LockRelationOid(parent, mode);
+	tables = mirror_source_tables(relid, mode);
+	if (!get_rel_relispartition(relid))
+		return;
+	remember_leaving(statement, tables);
+
+	/*
+	 * During a lock wait, the partition may have moved or tiering may have
+	 * begun.  Its rows would be lost, and it is too late to lock that mirror.
+	 */
+	if (relation_partition_parent(relid) != parent)
+		throw_concurrent_change(relid);
+	foreach(mirror, mirrors_containing(parent))
+	{
+		if (is_tiered(lfirst(mirror)) &&
+			!list_member_oid(prepared, ((Mirror *) lfirst(mirror))->target))
+			throw_concurrent_change(relid);
+		if (is_tiered(lfirst(mirror)))
+			continue;
+		foreach(table, tables)
+			stale_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
+
+		/*
+		 * Without a key, a row that is committed after the next refresh would
+		 * reach the mirror.  So wait for the partition's current writers, and
+		 * make the triggers of later ones notice the pending detach.
+		 */
+		if (mode != AccessExclusiveLock && !((Mirror *) lfirst(mirror))->has_key)
+		{
+			CacheInvalidateRelcacheByRelid(((Mirror *) lfirst(mirror))->source);
+			(void) mirror_source_tables(relid, ShareLock);
+		}
+	}
+}
+
+/* Does DROP OWNED name a role, and may the user do so? */
+static bool
+drops_role(const DropOwnedStmt *statement, Oid role)
+{
+	bool		is_named = false;
+	ListCell   *cell;
+
+	foreach(cell, statement->roles)
+		is_named |= get_rolespec_oid(lfirst(cell), false) == role;
+	return is_named && has_privs_of_role(GetUserId(), role);
+}
+
+/* Does DROP SCHEMA or DROP OWNED drop a table or its schema, and may the user do so? */
+static bool
+drops_table(const Node *statement, Oid relid)
+{
+	Oid			schema = get_rel_namespace(relid);
+	bool		is_named = false;
+	ListCell   *cell;
+
+	if (IsA(statement, DropOwnedStmt))
+	{
+		const DropOwnedStmt *drop = (const DropOwnedStmt *) statement;
+
+		return drops_role(drop, relation_owner(relid)) ||
+			drops_role(drop, GetSysCacheOid1(NAMESPACEOID, Anum_pg_namespace_nspowner,
+											 ObjectIdGetDatum(schema)));
+	}
+	foreach(cell, ((const DropStmt *) statement)->objects)
+		is_named |= OidIsValid(schema) && get_namespace_oid(strVal(lfirst(cell)), true) == schema;
+	return is_named && compat_owns_namespace(schema, GetUserId());
+}
+
+/* Likewise, but a table also goes with the tables that it inherits from or is a partition of. */
+static bool
+drops_table_or_parent(const Node *statement, Oid relid)
+{
+	check_stack_depth();
+	foreach_oid(parent, relation_parents(relid, NULL))
+	{
+		if (drops_table_or_parent(statement, parent))
+			return true;
+	}
+	return drops_table(statement, relid);
+}
+
+static bool
+may_drop(Oid relid)
+{
+	return privilege_is_owner(relid, GetUserId()) ||
+		compat_owns_namespace(get_rel_namespace(relid), GetUserId());
+}
+
+/* Does DROP TABLE name this table or one of its ancestors? */
+static bool
+names_table(const DropStmt *statement, Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, statement->objects)
+	{
+		Oid			named = RangeVarGetRelid(makeRangeVarFromNameList(lfirst(cell)), NoLock, true);
+
+		if (OidIsValid(named) && may_drop(named) &&
+			list_member_oid(with_descendants(list_make1_oid(named)), relid))
+			return true;
+	}
+	return false;
+}
+
+/* Will DROP TABLE, DROP SCHEMA or DROP OWNED drop a table, if it succeeds? */
+static bool
+is_doomed(const Node *statement, Oid relid)
+{
+	if (IsA(statement, DropStmt) && ((const DropStmt *) statement)->removeType == OBJECT_TABLE)
+		return names_table((const DropStmt *) statement, relid);
+	return drops_table_or_parent(statement, relid);
+}
+
+void
+end_with_source(Mirror *mirror, Snapshot snapshot, bool survives)
+{
+	HeapTuple	source = system_row(RelationRelationId, ClassOidIndexId, mirror->source, snapshot);
+
+	mirror_drop_objects(mirror->target);
+	if (OidIsValid(relation_owner(mirror->target)) &&
+		(source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
+		mirror_store(&(Mirror) {mirror->target, .name = MIRROR_RESTRICTED, .phase = MIRROR_ENDED});
+	if (survives)
+		ereport(NOTICE,
+				errmsg("mirror \"%s\" remains as an independent lake table",
+					   get_rel_name(mirror->target)));
+}
+
+/*
+ * Locks a mirror and its source, and returns the mirror if the command will then drop that source.
+ * Until it is locked, its owner can still enable row-level security, rename it or move it.
+ */
+static Mirror *
+lock_doomed(const Node *statement, Oid source)
+{
+	const Mirror *seen = mirror_of_source(source);
+	Mirror	   *mirror;
+
+	if (seen == NULL)
+		return NULL;
+	LockRelationOid(seen->target, AccessExclusiveLock);
+
+	/* Queries and the command itself lock a parent before its partitions. */
+	if (get_rel_relispartition(source))
+		LockRelationOid(relation_partition_parent(source), AccessExclusiveLock);
+	(void) mirror_source_tables(source, AccessExclusiveLock);
+	mirror = mirror_of_source(source);
+	if (mirror == NULL || !is_doomed(statement, source))
+		return NULL;
+	if (mirror->target != seen->target)
+		throw_concurrent_change(source);
+	return mirror;
+}
+
+/* Prepares for the drop of a source, while its rows can still be read. */
+static void
+source_leaves(const Node *statement, Oid source)
+{
+	Mirror	   *mirror = lock_doomed(statement, source);
+	bool		survives;
+	bool		ends_now;
+
+	if (mirror == NULL || !OidIsValid(mirror->owner))
+		return;
+	survives = !is_doomed(statement, mirror->target);
+
+	/* The queue's columns would keep DROP OWNED from dropping their types. */
+	ends_now = IsA(statement, DropOwnedStmt);
+	if (survives)
+	{
+		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
+		mirror_check_not_nested();
+		if (!dropped_source_write(mirror))
+			ends_now = true;
+		if (is_tiered(mirror))
+			remember_leaving(statement, list_make1_oid(source));
+	}
+	if (ends_now)
+		end_with_source(mirror, NULL, survives);
+}
+
+/* Prepares for DROP SCHEMA or DROP OWNED.  Returns the sources that it drops. */
+static List *
+before_drop_many(const Node *statement)
+{
+	List	   *sources = NIL;
+
+	foreach_oid(target, mirror_targets(INT_MAX))
+	{
+		Mirror	   *mirror = mirror_get(target);
+
+		if (mirror == NULL)
+			continue;
+		if (is_doomed(statement, mirror->source))
+		{
+			lock_order_lock_targets(mirror->source);
+			sources = lappend_oid(sources, mirror->source);
+			continue;
+		}
+		foreach_oid(relid, with_descendants(list_make1_oid(mirror->source)))
+		{
+			if (drops_table(statement, relid))
+				partition_leaves(statement, relid, AccessExclusiveLock);
+		}
+	}
+	return sources;
+}
+
+/* Prepares for one table of DROP TABLE.  Returns the sources that go with it. */
+static List *
+before_drop_table(const Node *statement, const RangeVar *name)
+{
+	List	   *sources = NIL;
+	Oid			previous = InvalidOid;
+	Oid			relid;
+
+	/* While we wait for the locks, the name can pass to another table. */
+	while (OidIsValid(relid = RangeVarGetRelid(name, NoLock, true)) && relid != previous &&
+		   may_drop(relid))
+	{
+		ListCell   *cell;
+
+		lock_order_lock_targets(relid);
+		foreach(cell, with_descendants(list_make1_oid(relid)))
+		{
+			Mirror	   *mirror = mirror_of_source(lfirst_oid(cell));
+
+			if (is_tiered(mirror) && session_restores_dump())
+				source_is_replaced(statement, mirror);
+			else if (mirror != NULL)
+				sources = lappend_oid(sources, mirror->source);
+		}
+		partition_leaves(statement, relid, AccessExclusiveLock);
+		previous = relid;
+	}
+	return sources;
+}
+
+/*
+ * Prepares the partitions for a DROP, and then the sources.  A partition that leaves its source
+ * makes its rows stale again.
+ */
+static void
+before_drop(const Command *command)
+{
+	const Node *statement = command->statement;
+	List	   *sources = NIL;
+	ListCell   *cell;
+
+	if (command->tag != CMDTAG_DROP_TABLE)
+		sources = before_drop_many(statement);
+	else
+	{
+		foreach(cell, ((const DropStmt *) statement)->objects)
+		{
+			const RangeVar *name = makeRangeVarFromNameList(lfirst(cell));
+
+			sources = list_concat_unique_oid(sources, before_drop_table(statement, name));
+		}
+	}
+	foreach_oid(source, sources)
+	{
+		Mirror	   *mirror = mirror_of_source(source);
+
+		if (mirror != NULL && OidIsValid(mirror->owner) && !is_doomed(statement, mirror->target))
+			dropped_source_probe(mirror);
+	}
+	foreach_oid(source, sources)
+		source_leaves(statement, source);
+}
+
+static void
+before_alter(AlterTableStmt *statement)
+{
+	const PartitionCmd *clause = partition_clause((Node *) statement);
+	LOCKMODE	mode = AlterTableGetLockLevel(statement->cmds);
+	Oid			parent;
+	Oid			child;
+	ListCell   *cell;
+
+	if (clause == NULL && mode == AccessExclusiveLock)
+	{
+		foreach(cell, lock_order_lock_targets(RangeVarGetRelid(statement->relation, NoLock, true)))
+		{
+			if (is_tiered(lfirst(cell)))
+				cold_columns_prepare(lfirst(cell), (Node *) statement);
+		}
+	}
+	if (clause == NULL || first_subcommand((Node *) statement)->subtype != AT_DetachPartition)
+		return;
+
+	/* A refresh that waits for the source already has the mirror's lock. */
+	parent = RangeVarGetRelid(statement->relation, NoLock, true);
+	foreach(cell, mirrors_containing(parent))
+	{
+		if (is_tiered(lfirst(cell)) && privilege_is_owner(parent, GetUserId()))
+			(void) refresh_lock_target(((Mirror *) lfirst(cell))->target);
+	}
+	parent = AlterTableLookupRelation(statement, mode);
+	child = RangeVarGetRelid(clause->name, NoLock, true);
+	if (list_member_oid(relation_parents(child, NULL), parent))
+		partition_leaves((Node *) statement, child, mode);
+}
+
+void
+before_command(const Command *command)
+{
+	Node	   *statement = command->statement;
+
+	forget_leaving(statement);
+	/* The hooks miss the statement that loads the library. */
+	late_rows_check(0);
+	if (IsTransactionBlock())
+		lock_order_prepare(statement);
+	if (IsA(statement, AlterTableStmt))
+		before_alter((AlterTableStmt *) statement);
+	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
+		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation,
+												 NoLock, true));
+	else if (is_prepared_drop(command))
+		before_drop(command);
+	else if (command->tag == CMDTAG_DROP_TRIGGER && session_restores_dump())
+		lock_order_drop_trigger((DropStmt *) statement);
+	else if (IsA(statement, CreateTrigStmt))
+	{
+		CreateTrigStmt *create = (CreateTrigStmt *) statement;
+
+		/*
+		 * check_tables() may already have created this trigger, so let a dump
+		 * replace it.
+		 */
+		if (strncmp(create->trigname, "lakefdw_", strlen("lakefdw_")) == 0)
+			create->replace = session_restores_dump();
+	}
+}

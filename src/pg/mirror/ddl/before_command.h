@@ -1,0 +1,24 @@
+/*
+ * Preparing mirrors for a DDL command on their sources.
+ */
+#ifndef LAKE_BEFORE_COMMAND_H
+#define LAKE_BEFORE_COMMAND_H
+
+#include "pg/mirror/ddl/command.h"
+
+/*
+ * Takes the locks that a command will need, and saves the rows that it is about to remove from a
+ * source.  Raises an error if those cannot be saved.
+ */
+extern void before_command(const Command *command);
+
+/* Returns a palloc'd list of the OIDs of the tables that a DROP or DETACH has been prepared for. */
+extern List *leaving_tables(const Node *statement);
+
+/*
+ * Ends a mirror whose source is dropped.  As an ordinary lake table, it would show its readers the
+ * rows that policies have hidden, so it stays restricted if there were any.
+ */
+extern void end_with_source(Mirror *mirror, Snapshot snapshot, bool survives);
+
+#endif							/* LAKE_BEFORE_COMMAND_H */
