@@ -82,6 +82,8 @@ my $original = files();
 # Waits until workers of each kind have begun and finished.  Mirrors take two kinds of visit.
 sub await_workers
 {
+	return if !sql('copy', "SELECT 1 FROM pg_extension WHERE extname = 'lakefdw'");
+
 	my $visits = sql('copy', 'SELECT count(source) FROM lake.mirrors') > 0 ? 3 : 0;
 	my $offset = -s $node->logfile;
 	my $exits = sub {
@@ -128,6 +130,22 @@ sub check_untouched
 	return;
 }
 
+# Restores items one by one, and stops after each.  With SKIP_SLOW, it stops only after the last.
+sub restore_each
+{
+	my ($name, $dump, $items, @options) = @_;
+
+	foreach my $batch ($ENV{SKIP_SLOW} ? $items : map { [$_] } @$items)
+	{
+		my $item = $batch->[-1] =~ s/^[\d; ]+//r;
+
+		is(restore($dump, $batch, @options) =~ s/.*(WARNING|DETAIL|HINT):.*\n?//gr, '',
+			"$name: $item is restored");
+		check_untouched("$name, after $item");
+	}
+	return;
+}
+
 my $counts = 'SELECT ' . join ', ', map { "(SELECT count(*) FROM $_)" } @tables, qw(source_lake tiered_lake);
 my $all_rows = '6|6|6|6|6|2|2';
 
@@ -149,6 +167,7 @@ foreach my $restore (@restores)
 {
 	my ($name, $dump) = ($restore->{name}, $restore->{dump} // 'copy');
 	my @options = @{ $restore->{options} // [] };
+	my @role = grep { /role/ } @options;
 	my @schema = items($dump, 'pre-data');
 	my @left = (items($dump, 'data'), items($dump, 'post-data'));
 	my $is_copy = 0;
@@ -160,8 +179,14 @@ foreach my $restore (@restores)
 		@schema = grep { !/ lake \S+$| EXTENSION / || / SERVER / } @schema;
 		@left = grep { !/ ACL lake / } @left;
 	}
-	is(restore($dump, \@schema, grep { /role/ } @options), '', "$name: the schema is restored");
-	check_untouched("$name, without data") if $restore == $restores[0];
+	if ($restore == $restores[0])
+	{
+		restore_each($name, $dump, \@schema);
+	}
+	else
+	{
+		is(restore($dump, \@schema, @role), '', "$name: the schema is restored");
+	}
 	foreach my $pattern (@{ $restore->{order} })
 	{
 		local $ENV{PGOPTIONS} = $restore->{setting} ? "-c $restore->{setting}" : '';
@@ -169,15 +194,13 @@ foreach my $restore (@restores)
 
 		@left = grep { !/$pattern/ } @left;
 		cmp_ok(scalar @step, '>', 0, "$name: the dump has $pattern");
-		is(join('', map { restore($dump, [$_], @options) } @step) =~ s/.*(WARNING|DETAIL|HINT):.*\n?//gr, '',
-			'... which is restored');
-		check_untouched("$name, after $pattern");
+		restore_each($name, $dump, \@step, @options);
 		$is_copy ||= $pattern eq $state || ($pattern =~ /iceberg/ && !$restore->{version});
 		like(error_of('copy', 'INSERT INTO filed VALUES (2)'), qr/might be a copy/, '... and writes are refused')
 		  if $is_copy;
 	}
-	is(restore($dump, \@left, grep { /role/ } @options), '', "$name: the rest is restored");
-	is(sql('copy', $counts), $all_rows, '... with all rows');
+	restore_each($name, $dump, \@left, @role) if @left;
+	is(sql('copy', $counts), $all_rows, "$name: the copy has all rows");
 }
 
 # The jobs of a parallel restore release the catalog at the same time, and while others lock its table.
