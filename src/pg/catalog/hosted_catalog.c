@@ -380,8 +380,7 @@ hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 							  snapshot, count, keys);
 }
 
-/* Returns a column's value, or NULL if it is null or the column is missing. */
-static const char *
+const char *
 hosted_heap_text(const HostedHeap *heap, HeapTuple tuple, int column)
 {
 	Datum		datum = (Datum) 0;

@@ -116,6 +116,9 @@ extern SavedIdentity hosted_heap_begin_write(const HostedHeap *heap,
 extern SysScanDesc hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 									const char *const *values, int count);
 
+/* Returns a column's value in UTF-8, or NULL if it is null or the column is missing. */
+extern const char *hosted_heap_text(const HostedHeap *heap, HeapTuple tuple, int column);
+
 /* Decodes a row of iceberg_tables; a missing iceberg_type means "TABLE". */
 extern void hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple,
 							  CatalogEntry *row);

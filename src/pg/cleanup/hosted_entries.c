@@ -1,16 +1,20 @@
 /*
- * Finding the entries of the hosted catalog by the directory of their metadata.
+ * Finding the entries of the hosted catalogs by the directory of their metadata.
  *
  * Other engines rename and register tables there without telling us.  So a table can be in use
- * under a name that neither the deletion queue nor the recorded directories have.
+ * under a name, or in a catalog, that neither the deletion queue nor the recorded directories have.
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
+
 #include "base/text.h"
 #include "io/location.h"
+#include "pg/catalog/hosted_catalog.h"
 #include "pg/cleanup/hosted_entries.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 
 /* The entries whose directories have a path component of one name */
 typedef struct EntryBucket
@@ -48,31 +52,50 @@ add_entry(HostedEntries *entries, Oid server, HostedEntry *entry)
 	}
 }
 
-/* Adds all entries of a table's catalog. */
+/* Adds the tables of all catalogs that share their iceberg_tables with a server. */
 static void
-read_catalog(HostedEntries *entries, const CleanupTable *table)
+read_catalogs(HostedEntries *entries, const LakeServerOptions *server)
 {
 	MemoryContext caller = MemoryContextSwitchTo(entries->context);
-	LakeArena  *arena = lake_current_arena();
-	CatalogEntry *rows;
-	size_t		count;
+	HostedHeap	heap;
+	SysScanDesc scan;
+	HeapTuple	tuple;
 
 	if (entries->servers == NIL)
-		bytes_map_init(&entries->by_component, arena);
-	(void) table->catalog->ops->list_tables(table->catalog, arena, NULL, true, &rows, &count);
-	for (const CatalogEntry *row = rows; row < rows + count; row++)
+		bytes_map_init(&entries->by_component, lake_current_arena());
+	hosted_heap_open(&heap, server);
+	heap.index_ok = false;
+	scan = hosted_heap_scan(&heap, NULL, NULL, 0);
+	while ((tuple = systable_getnext(scan)) != NULL)
 	{
+		CatalogEntry row;
 		HostedEntry *entry;
 
-		if (row->location == NULL)
+		CHECK_FOR_INTERRUPTS();
+		hosted_heap_entry(&heap, tuple, &row);
+		if (row.location == NULL || strcmp(row.type, "TABLE") != 0)
 			continue;
 		entry = palloc0(sizeof *entry);
-		entry->ident = row->ident;
-		entry->directory = location_parent(arena, row->location);
-		add_entry(entries, table->server->oid, entry);
+		entry->catalog_name = hosted_heap_text(&heap, tuple, HOSTED_CATALOG_NAME);
+		entry->ident = row.ident;
+		entry->directory = location_parent(lake_current_arena(), row.location);
+		add_entry(entries, server->oid, entry);
 	}
-	entries->servers = lappend_oid(entries->servers, table->server->oid);
+	systable_endscan(scan);
+	hosted_heap_close(&heap);
+	entries->servers = lappend_oid(entries->servers, server->oid);
 	MemoryContextSwitchTo(caller);
+}
+
+/* Returns a component of a directory that few other entries have. */
+static const char *
+distinctive_name(const CleanupTable *table, const char *directory)
+{
+	const char *name = location_name(directory);
+
+	if (strcmp(name, table->catalog->format->cleanup->metadata_subdirectory) != 0)
+		return name;
+	return location_name(location_parent(lake_current_arena(), directory));
 }
 
 List *
@@ -83,10 +106,10 @@ hosted_entries_find(HostedEntries *entries, const CleanupTable *table)
 
 	Assert(catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION));
 	if (!list_member_oid(entries->servers, server))
-		read_catalog(entries, table);
+		read_catalogs(entries, table->server);
 	foreach_ptr(const char, directory, table->directories)
 	{
-		const char *name = location_name(directory);
+		const char *name = distinctive_name(table, directory);
 		const EntryBucket *bucket = bytes_map_find(&entries->by_component,
 												   component_key(server, name, strlen(name)));
 

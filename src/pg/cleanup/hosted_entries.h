@@ -1,5 +1,5 @@
 /*
- * Finding the entries of the hosted catalog by the directory of their metadata.
+ * Finding the entries of the hosted catalogs by the directory of their metadata.
  */
 #ifndef LAKE_HOSTED_ENTRIES_H
 #define LAKE_HOSTED_ENTRIES_H
@@ -9,6 +9,7 @@
 
 typedef struct HostedEntry
 {
+	const char *catalog_name;
 	TableIdent	ident;
 	const char *directory;		/* of its metadata file, as the entry has it */
 } HostedEntry;
@@ -23,8 +24,9 @@ typedef struct HostedEntries
 
 /*
  * Returns a list of the HostedEntry whose metadata files are in or below a table's directories.
- * The table's catalog must be hosted.  The first call for a server reads its entries under the
- * active snapshot, and opens no file.  The list is palloc'd, and its elements belong to entries.
+ * The table's catalog must be hosted.  The first call for a server reads the committed entries
+ * under any catalog name, and opens no file.  The list is palloc'd, and its elements belong to
+ * entries.
  */
 extern List *hosted_entries_find(HostedEntries *entries, const CleanupTable *table);
 

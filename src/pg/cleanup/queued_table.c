@@ -15,23 +15,38 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-/* Returns the current version of a catalog entry if it is the queued table, or else NULL. */
-static const LakeTable *
-load_version(const CleanupTable *queued, Catalog *catalog, TableIdent ident)
+/* A catalog entry that may be the queued table */
+typedef struct Candidate
 {
+	Catalog    *catalog;
+	LakeTableOptions *options;	/* has its name */
+	const LakeTable *version;	/* NULL unless it is that table */
+} Candidate;
+
+/* Loads the current version of a candidate, and returns whether it is the queued table. */
+static bool
+load_version(const CleanupTable *queued, Candidate *candidate)
+{
+	Catalog    *catalog = candidate->catalog;
 	const LakeTable *version;
 	TableHandle handle;
 
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), ident, NULL, &handle))
-		return NULL;
+	/*
+	 * An earlier candidate must not confine this one, nor this one a table
+	 * that it is not.
+	 */
+	catalog->store->limit = NULL;
+	candidate->version = NULL;
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(candidate->options),
+								  NULL, &handle))
+		return false;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid,
 					  queued->uuid == NULL ? "" : queued->uuid) == 0)
-		return version;
-
-	/* A new table of the same name must not confine the old one's files. */
-	queued->catalog->store->limit = NULL;
-	return NULL;
+		candidate->version = version;
+	else
+		catalog->store->limit = NULL;
+	return candidate->version != NULL;
 }
 
 /* Is this directory the one that the queue has for the table's metadata? */
@@ -42,53 +57,53 @@ is_queued_directory(const CleanupTable *queued, const char *directory)
 				  cleanup_table_path(queued, queued->metadata_directory)) == 0;
 }
 
-/* Like load_version(), and stores the entry's name in options if it is the queued table. */
-static const LakeTable *
-load_entry(const CleanupTable *queued, Catalog *catalog, const HostedEntry *entry,
-		   LakeTableOptions *options)
+/* Loads a hosted entry.  If it is the queued table, makes it the candidate and returns true. */
+static bool
+try_entry(const CleanupTable *queued, const HostedEntry *entry, Candidate *candidate)
 {
-	const LakeTable *version = load_version(queued, catalog, entry->ident);
+	LakeServerOptions *server = palloc(sizeof *server);
+	Candidate	other = {.options = palloc(sizeof *other.options)};
 
-	if (version != NULL)
-	{
-		options->name_space = entry->ident.name_space;
-		options->table = entry->ident.name;
-	}
-	return version;
+	*server = *queued->server;
+	server->catalog_name = entry->catalog_name;
+	other.catalog = registry_catalog(server, NULL, candidate->catalog->store);
+	*other.options = *candidate->options;
+	other.options->name_space = entry->ident.name_space;
+	other.options->table = entry->ident.name;
+	if (load_version(queued, &other))
+		*candidate = other;
+	return other.version != NULL;
 }
 
 /*
- * Looks for a hosted table under any name, given the version under its last known one, or NULL.
- * Copies have the same UUID, so an entry in the queued metadata directory comes first, and those
- * that are merely below the table's directories come last.
+ * Looks for a hosted table under any name and in any catalog, given the candidate with its last
+ * known name.  Copies have the same UUID, so an entry in the queued metadata directory comes first,
+ * and those that are merely below the table's directories come last.
  */
-static const LakeTable *
-load_hosted(const CleanupTable *queued, Catalog *catalog, HostedEntries *entries,
-			LakeTableOptions *options, const LakeTable *version)
+static void
+search_hosted(const CleanupTable *queued, HostedEntries *entries, Candidate *candidate)
 {
 	List	   *found;
 
-	if (version != NULL &&
+	if (candidate->version != NULL &&
 		is_queued_directory(queued, location_parent(lake_current_arena(),
-													version->metadata_location)))
-		return version;
+													candidate->version->metadata_location)))
+		return;
 	found = hosted_entries_find(entries, queued);
 	foreach_ptr(const HostedEntry, entry, found)
 	{
 		if (!is_queued_directory(queued, entry->directory))
 			continue;
-		queued->catalog->store->limit = NULL;
-		if ((version = load_entry(queued, catalog, entry, options)) == NULL)
+		if (!try_entry(queued, entry, candidate))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_IN_USE),
 					errmsg("the directory is in use by lake table \"%s.%s\"",
 						   name_from_lake(entry->ident.name_space),
 						   name_from_lake(entry->ident.name)));
-		return version;
+		return;
 	}
-	for (int i = 0; version == NULL && i < list_length(found); i++)
-		version = load_entry(queued, catalog, list_nth(found, i), options);
-	return version;
+	for (int i = 0; candidate->version == NULL && i < list_length(found); i++)
+		(void) try_entry(queued, list_nth(found, i), candidate);
 }
 
 /* Describes the table as far as the file's row does.  Its directory comes first. */
@@ -114,8 +129,7 @@ queued_table_find(const QueuedFile *file, const LakeServerOptions *server, Objec
 {
 	CleanupTable *queued = describe_row(file, server, store);
 	LakeTableOptions *options = other_tables_identify(queued, file->ident);
-	Catalog    *catalog = queued->catalog;
-	const LakeTable *version;
+	Candidate	candidate = {queued->catalog, options};
 	CleanupTable *table;
 
 	if (options->table[0] == '\0')
@@ -127,13 +141,13 @@ queued_table_find(const QueuedFile *file, const LakeServerOptions *server, Objec
 	 */
 	if (options->path_map != NULL &&
 		access_diverting_option(server, options, server->owner) == NULL)
-		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
-	version = load_version(queued, catalog, options_ident(options));
-	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
-		version = load_hosted(queued, catalog, entries, options, version);
-	if (version == NULL)
+		candidate.catalog = registry_catalog(server, NULL, lake_store_create(server, options));
+	(void) load_version(queued, &candidate);
+	if (catalog_has(candidate.catalog, CATALOG_JOINS_TRANSACTION))
+		search_hosted(queued, entries, &candidate);
+	if (candidate.version == NULL)
 		return queued;
-	table = cleanup_table_make(server, options, catalog, version);
+	table = cleanup_table_make(server, candidate.options, candidate.catalog, candidate.version);
 
 	/* A table that has moved can still use the files in its former directory. */
 	if (cleanup_table_find(table, linitial(queued->directories)) == NULL)
