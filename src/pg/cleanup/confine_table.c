@@ -4,7 +4,8 @@
  * Borrowed directories are left out, since they can also hold files of other tables.
  *
  * A record outlasts its table.  Only files could show that a table can no longer be recovered, and
- * its writers can forge those.
+ * its writers can forge those.  So it says nothing about a later table in the same directory.  A
+ * second record, under the UUID of a new managed table, tells where that table has begun.
  */
 #include "postgres.h"
 
@@ -155,6 +156,28 @@ confine_new_table(CleanupTable *table, const LakeTable *version)
 	for (int i = 0; i < named->count; i++)
 		paths = add_directory(paths, named->locations[i]);
 	record_paths(table->server, named->metadata, paths);
+	if (version->uuid != NULL)
+		record_paths(table->server, version->uuid, owned_directories(table));
+}
+
+bool
+confine_is_origin(const CleanupTable *table, const char *directory)
+{
+	if (table->uuid == NULL)
+		return false;
+	foreach_ptr(const ConfinedPath, path, confinement_record(table->server, table->uuid))
+	{
+		if (strcmp(path->location, location_normalize(lake_current_arena(), directory)) == 0)
+			return true;
+	}
+	return false;
+}
+
+void
+confine_forget_origin(const CleanupTable *table)
+{
+	if (table->uuid != NULL && confine_is_origin(table, linitial(table->directories)))
+		delete_record(table->server, table->uuid);
 }
 
 static bool

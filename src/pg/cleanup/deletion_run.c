@@ -35,6 +35,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/deletion_guard.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
@@ -242,14 +243,23 @@ real_path(const QueueGroup *group, const char *path)
 	return lake_store_real_path(group->store, lake_current_arena(), path);
 }
 
-/* Is the file at a location among the group's rows? */
+/*
+ * Implements FileCandidates.contains.  The table's other groups count too, since its metadata can
+ * be in another directory.
+ */
 static bool
-is_due(const QueueRun *run, const QueueGroup *group, const char *location)
+is_candidate(void *arg, const char *location)
 {
-	for (const QueueRow *row = find_name(run, location); row != NULL; row = row->same_name)
+	const QueueRun *run = arg;
+	const QueuedFile *own = run->group->first;
+	const char *path = real_path(run->group, location);
+
+	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
 	{
-		if (row->group == group &&
-			strcmp(real_path(group, row->path), real_path(group, location)) == 0)
+		const QueuedFile *other = row->group->first;
+
+		if (strcmp(other->uuid, own->uuid) == 0 && strcmp(other->server, own->server) == 0 &&
+			strcmp(real_path(run->group, row->path), path) == 0)
 			return true;
 	}
 	return false;
@@ -260,7 +270,7 @@ is_due(const QueueRun *run, const QueueGroup *group, const char *location)
  * been replaced.  It counts as dropped if its last commit is due and nothing maps it.
  */
 static CleanupTable *
-find_table_by_path(const QueueRun *run, const QueueGroup *group, const LakeServerOptions *server)
+find_table_by_path(QueueRun *run, const QueueGroup *group, const LakeServerOptions *server)
 {
 	const LakeTableOptions *options = registry_entry_options(group->first->ident, true);
 	Catalog    *catalog = registry_catalog(server, options, group->store);
@@ -274,7 +284,7 @@ find_table_by_path(const QueueRun *run, const QueueGroup *group, const LakeServe
 	table->uuid = group->first->uuid;
 	table->metadata_directory = cleanup_table_location(table, group->first->metadata_directory);
 	table->directories = list_make1((void *) group->directory);
-	if (is_due(run, group, handle.location) && other_tables_find(table, OVERLAP_READERS) == NULL)
+	if (is_candidate(run, handle.location) && other_tables_find(table, OVERLAP_READERS) == NULL)
 		return table;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	table = cleanup_table_make(server, options, catalog, version);
@@ -306,7 +316,7 @@ note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
 	MemoryContextReset(run->scratch);
 }
 
-/* QueueVisitor: so are those of a file that came back into use, and was queued again. */
+/* QueueVisitor: marks as obsolete the rows of a file that was queued again and is not yet due. */
 static void
 note_waiting(void *arg, const QueuedFile *file)
 {
@@ -316,24 +326,6 @@ note_waiting(void *arg, const QueuedFile *file)
 		row->is_obsolete |= strcmp(row->path, file->path) == 0 &&
 			strcmp(row->group->first->server, file->server) == 0 &&
 			!deletion_is_due(&run->horizon, file);
-}
-
-/*
- * Implements FileCandidates.contains.  The table's other groups count too, since its metadata can
- * be in another directory.
- */
-static bool
-is_candidate(void *arg, const char *location)
-{
-	const QueueRun *run = arg;
-	const char *path = real_path(run->group, location);
-
-	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
-	{
-		if (strcmp(real_path(run->group, row->path), path) == 0)
-			return true;
-	}
-	return false;
 }
 
 /* lake_try callback: checks privileges and ownership, and finds the obsolete rows. */
@@ -442,6 +434,20 @@ remove_partition_directories(const QueueGroup *group, const char *path)
 		lake_store_remove_directory(group->store, arena, directory);
 }
 
+/* Must a row stay because of the obstacle that the decision has found? */
+static bool
+is_blocked(const QueueRow *row)
+{
+	const FileDecision *decision = &row->group->decision;
+
+	if (decision->obstacle == NULL)
+		return false;
+
+	/* A last version is not superseded, and can have the only tag of a clone. */
+	return decision->awaits_clone ||
+		(!row->is_obsolete && (row->class != FILE_CLASS_VERSION || row->is_last_version));
+}
+
 /* Returns the obstacle of a group's decision as a sentence. */
 static const char *
 describe_obstacle(const QueueGroup *group)
@@ -472,10 +478,7 @@ delete_file(void *arg)
 	if (problem == NULL && row->is_in_log && group->keeps_log)
 		problem = "An earlier file of the table has not been deleted.";
 
-	/* A last version is not superseded, and can have the only tag of a clone. */
-	if (problem == NULL && group->decision.obstacle != NULL &&
-		(row->class != FILE_CLASS_VERSION || row->is_last_version))
-		problem = describe_obstacle(group);
+	Assert(!is_blocked(row));
 	if (problem == NULL)
 	{
 		check_directory(run, group, row->path);
@@ -604,6 +607,7 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 						 LockWaitSkip, 0, &failure) != TM_Ok)
 	{
 		note_skipped(row);
+		run->counts.kept++;
 		return;
 	}
 	ExecClearTuple(slot);
@@ -651,6 +655,7 @@ finish_purge(const QueueGroup *group)
 
 	hold_release(table);
 	holds_forget_purged(table);
+	confine_forget_origin(table);
 	history_events_expire(table->server, table->uuid, table->metadata_directory, PG_INT64_MAX);
 }
 
@@ -680,7 +685,7 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 	{
 		progress_advance(PROGRESS_FILES, 1);
 		run->counts.has_more = run->counts.deleted + run->batch_count >= max_files;
-		if (group->decision.awaits_clone && group->decision.obstacle != NULL)
+		if (is_blocked(lfirst(cell)))
 			finish_row(run, lfirst(cell), describe_obstacle(group));
 		else if (group->decision.awaits_clone || run->counts.has_more)
 			run->counts.kept++;

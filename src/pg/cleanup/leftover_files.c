@@ -6,12 +6,15 @@
  * or that another engine has expired.  Nobody can call lake.remove_orphan_files() for a dropped
  * table.
  *
+ * The directory must have been empty when the table was created.  An earlier table could have left
+ * files there for others, if its gc.enabled was false.
+ *
  * The search follows the deletion of the known files, so its listing is short.
  */
 #include "postgres.h"
 
 #include "io/location.h"
-#include "pg/catalog/confinement.h"
+#include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/leftover_files.h"
 #include "pg/util/runtime_pg.h"
 #include "table/metadata_name.h"
@@ -37,7 +40,7 @@ leftover_files_queue(const CleanupTable *table, const LakeTable *version, const 
 	size_t		position = 0;
 	int64		count = 0;
 
-	if (confinement_record(table->server, table->metadata_directory) == NIL ||
+	if (!confine_is_origin(table, row->directory) ||
 		!version->format->cleanup->allows_deletion(version))
 		return 0;
 

@@ -181,7 +181,10 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		visit_lost_segments(store, table, queue_file, &purge);
 	}
 	else if (table->uuid != NULL)
+	{
+		ownership_lock_adoption(table->uuid);
 		deletion_queue_visit(table->uuid, keep_contents, dropped);
+	}
 	queue_old_versions(&purge, listing);
 	missing = table_visit_files(arena, store, table, scope, queue_file, &purge);
 	deletion_queue_end(purge.queue);
