@@ -31,7 +31,7 @@ WHERE classid = 'pg_catalog.pg_proc'::regclass AND deptype = 'i'
 COMMENT ON COLUMN lake.deletion_queue.written_at IS
   'time when a superseded metadata file was written; infinity for the last one of a dropped table';
 
--- Finds the purged tables, which other engines must not register.
+-- Finds the purged tables, which another engine might register again.
 CREATE INDEX deletion_queue_written ON lake_private.queued_deletions (written_at);
 
 -- ---- dumps and restores ----
@@ -39,7 +39,7 @@ CREATE INDEX deletion_queue_written ON lake_private.queued_deletions (written_at
 CREATE FUNCTION lake_private.lakefdw_admit_entry() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake_private.lakefdw_admit_entry() IS
-  'internal: releases the catalog if a row comes from a dump or a subscription, and checks other rows';
+  'internal: releases the catalog if a row comes from a dump or a subscription, or else cancels the purge of its table';
 
 -- The library keeps triggers of this name enabled, despite pg_restore --disable-triggers.  An
 -- administrator may have dropped the tables.

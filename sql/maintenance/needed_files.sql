@@ -253,21 +253,37 @@ CALL clean();
 CREATE FOREIGN TABLE revived () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 SELECT is_intact('revived'), id FROM revived;
 
--- It cannot register any version of a purged table, in any catalog, until the purge is canceled.
--- A new table in the same directory is accepted.
+-- Registering any version of a purged table cancels the purge, in any catalog.  A new table in the
+-- same directory does not, and neither does a copy elsewhere.
 CALL busy_table('purged');
 SELECT metadata_file('purged') AS earlier \gset
 INSERT INTO purged VALUES (2);
 SELECT metadata_file('purged') AS last, directory('purged') AS purged \gset
 DROP TABLE purged;
-CREATE FUNCTION try_entry(location text) RETURNS text
-  RETURN try(format($$INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 't', %L)$$, location));
-SELECT try_entry(location) FROM unnest(ARRAY[:'last', :'earlier', 'file://' || :'last',
+CREATE FUNCTION cancels(location text) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+  INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 't', location);
+  RAISE '%', NOT EXISTS (SELECT FROM lake.deletion_queue WHERE table_name = 'purged' AND kind = 'data');
+EXCEPTION WHEN raise_exception THEN RETURN SQLERRM;
+END $$;
+SELECT cancels(location) FROM unnest(ARRAY[:'last', :'earlier', 'file://' || :'last', '/copy' || :'last',
   :'purged' || '/metadata/00000-new.metadata.json', '']) location;
-SELECT FROM lake.undrop_table('needed_files.purged');
-SELECT try_entry(:'last');
-DROP TABLE purged;
 CALL clean();
+
+-- It has moved a table to another catalog, at a version whose snapshot had expired.
+CALL busy_table('handed');
+SELECT metadata_file('handed') AS earlier, directory('handed') AS handed, file_path AS data
+FROM lake.files('handed') \gset
+TRUNCATE handed;
+SELECT FROM lake.expire_snapshots('handed', now());
+DROP FOREIGN TABLE handed;
+SELECT FROM lake.drop_table('needed_files', 'needed_files.handed');
+INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 'handed', :'earlier');
+CALL clean();
+SELECT (pg_stat_file(:'data')).size > 0;
+DELETE FROM lake.iceberg_tables WHERE table_name = 'handed';
+\setenv HANDED :handed
+\! rm -r "$HANDED"
 
 -- It has registered a dropped table, and moved the metadata to another subdirectory.
 CALL busy_table('dropped');
@@ -379,26 +395,7 @@ DROP TABLE unknown;
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 
--- Likewise if another engine has registered a version from before the clone.
-CALL busy_table('source');
-SELECT metadata_file('source') AS untagged, directory('source') AS source \gset
-INSERT INTO source VALUES (2);
-SELECT FROM lake.clone_table('source', 'unknown');
-DROP TABLE source;
-CREATE TEMP TABLE lost AS
-SELECT * FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
-DELETE FROM lake_private.snapshot_holds WHERE holder_name = 'needed_files.unknown';
-CALL register_unnoticed('needed_files', 'source', :'untagged');
-CALL clean(NULL) \gset
-SELECT :remaining > 0, is_intact('unknown');
-INSERT INTO lake_private.snapshot_holds TABLE lost;
-DROP TABLE unknown, lost;
-CALL clean();
-SELECT FROM lake.drop_table('needed_files', 'needed_files.source', purge => true);
-CALL clean();
-SELECT count(*) FROM files_in(:'source');
-
--- The tag of a clone that has ended is no obstacle then, even after further commits.
+-- The tag of a clone that has ended is no obstacle if another engine registers an earlier version.
 CALL busy_table('source');
 SELECT metadata_file('source') AS untagged, directory('source') AS source \gset
 SELECT FROM lake.clone_table('source', 'ended');
@@ -523,6 +520,23 @@ SELECT count(*) FROM jsonb_object_keys(metadata('source') -> 'refs') ref WHERE r
 CREATE FOREIGN TABLE source () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 
 -- ---- nothing stays forever ----
+
+-- A table that another engine has created takes no orphans along.  They can be the files that an
+-- earlier table in its directory has left to others.
+CALL busy_table('first');
+SELECT FROM lake.set_properties('first', '{"gc.enabled": "false"}');
+SELECT directory('first') AS first, file_path AS data, directory('first') || '/metadata/00000-b.metadata.json' AS second,
+  metadata('first') - '{snapshots, refs, snapshot-log, metadata-log, current-snapshot-id, properties}'::text[] ||
+    jsonb_build_object('table-uuid', gen_random_uuid()) AS empty FROM lake.files('first') \gset
+DROP TABLE first;
+CALL clean();
+SELECT FROM put_file(:'second', convert_to(:'empty', 'UTF8'));
+INSERT INTO lake.iceberg_tables VALUES ('needed_files', 'n', 'second', :'second');
+SELECT FROM lake.drop_table('needed_files', 'n.second', purge => true);
+CALL clean();
+SELECT path = :'data' FROM files_in(:'first') path;
+\setenv FIRST :first
+\! rm -r "$FIRST"
 
 -- A dropped table takes its orphans along, but neither the files of others nor a table below it.
 \! for d in "$LAKE_WORK"/needed_files/*/anchored*; do mkdir -m 777 -p "$d/in/metadata"; touch "$d/in/lakefdw-nested" "$d/in/metadata/00000-a.metadata.json"; done

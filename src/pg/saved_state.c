@@ -39,7 +39,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
-#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/ownership.h"
 #include "pg/config/option_value.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/util/compat.h"
@@ -478,18 +478,18 @@ lakefdw_restore_state(PG_FUNCTION_ARGS)
 }
 
 /*
- * Raises an error if another engine's new row registers a purged table.  That engine cannot cancel
- * the purge, and could move the table's metadata to where the deletion run would not find it.
+ * Cancels the purge of the table that another engine's new row registers, as lake.register_table()
+ * would.  That engine could move the table's metadata to where the deletion run would not find it.
  */
 static void
-check_new_entry(const TriggerData *trigger)
+adopt_entry(const TriggerData *trigger)
 {
 	TupleDesc	columns = RelationGetDescr(trigger->tg_relation);
 	int			column = SPI_fnumber(columns, "metadata_location");
 	const char *location = column > 0 ? SPI_getvalue(trigger->tg_trigtuple, columns, column) : NULL;
 
 	if (location != NULL)
-		deletion_queue_check_unpurged(name_to_lake(location));
+		ownership_cancel_purge(name_to_lake(location));
 }
 
 /*
@@ -508,6 +508,6 @@ lakefdw_admit_entry(PG_FUNCTION_ARGS)
 	else if (session_restores_dump())
 		(void) begin_restore(fcinfo);
 	else
-		check_new_entry(trigger);
+		adopt_entry(trigger);
 	PG_RETURN_POINTER(trigger->tg_trigtuple);
 }

@@ -552,36 +552,21 @@ deletion_queue_recover(const CleanupTable *table)
 		deletion_queue_cancel(table->version->uuid, recovery.dropped_at);
 }
 
-/* Returns the name of the directory that holds a metadata directory. */
 static const char *
-table_directory_name(const char *metadata_directory)
+comparable_directory(const char *location)
 {
-	return location_name(location_parent(lake_current_arena(), metadata_directory));
+	LakeArena  *arena = lake_current_arena();
+
+	return location_comparable(arena, location_parent(arena, location));
 }
 
-/* QueueVisitor: raises an error if the file has the name of the metadata file at arg. */
-static void
-reject_purged(void *arg, const QueuedFile *file)
+List *
+deletion_queue_find_purges(const char *metadata_location)
 {
-	const char *location = arg;
-
-	if (strcmp(location_name(file->path), location_name(location)) == 0)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot register metadata file \"%s\" because its table has been purged",
-					   name_from_lake(location)),
-				errdetail("The files of the table are queued for deletion."),
-				errhint("Use lake.undrop_table() or lake.register_table() in PostgreSQL, which cancel the deletion."));
-}
-
-/* Only names are compared, since another engine can spell the rest of a location differently. */
-void
-deletion_queue_check_unpurged(const char *metadata_location)
-{
-	const char *name = table_directory_name(location_parent(lake_current_arena(),
-															metadata_location));
+	const char *directory = comparable_directory(metadata_location);
 	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
 	Oid			index = get_relname_relid("deletion_queue_written", RelationGetNamespace(rel));
+	List	   *purges = NIL;
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	row;
@@ -591,12 +576,13 @@ deletion_queue_check_unpurged(const char *metadata_location)
 	scan = systable_beginscan(rel, index, OidIsValid(index), NULL, 1, &key);
 	while ((row = systable_getnext(scan)) != NULL)
 	{
-		const QueuedFile *last = deletion_queue_decode(rel, row);
+		QueuedFile *last = deletion_queue_decode(rel, heap_copytuple(row));
 
 		CHECK_FOR_INTERRUPTS();
-		if (strcmp(table_directory_name(last->metadata_directory), name) == 0)
-			deletion_queue_visit(last->uuid, reject_purged, (void *) metadata_location);
+		if (strcmp(comparable_directory(last->path), directory) == 0)
+			purges = lappend(purges, last);
 	}
 	systable_endscan(scan);
 	table_close(rel, NoLock);
+	return purges;
 }

@@ -106,10 +106,10 @@ extern void deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at)
 extern void deletion_queue_recover(const CleanupTable *table);
 
 /*
- * Raises 55000 if the metadata file at this location, in UTF-8, belongs to a purged table.
- * Opens no file, and reads only the last versions in the queue and the rows of that table.
+ * Returns a palloc'd list of the QueuedFiles that are the last versions of purged tables, and lie
+ * in the directory of a metadata file.  Its location is in UTF-8, and can have any scheme.
  */
-extern void deletion_queue_check_unpurged(const char *metadata_location);
+extern List *deletion_queue_find_purges(const char *metadata_location);
 
 typedef struct DeletionHorizon
 {

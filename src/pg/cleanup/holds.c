@@ -8,7 +8,7 @@
  * 2. A clone's claim is recorded twice, as a row and as a tag, and either keeps its files; see
  * needed_files.c.
  *
- * 3. A hold ends only when the holder's own files are deleted.  Until then, a query, a backup or
+ * 3. A hold ends only when the holder's purge is carried out.  Until then, a query, a backup or
  * lake.undrop_table() could need the shared ones.  Together with the previous rule, this keeps the
  * files of a whole chain of clones, and no step looks further than one link.
  *
@@ -39,7 +39,6 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/dropped_tables.h"
-#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
@@ -497,28 +496,6 @@ holds_check_change(const LakeRelation *relation, const LakeTable *after, bool is
 	check_unknown_clones(relation, after, is_drop_tag);
 }
 
-/* QueueVisitor: sets a bool if the file is the last version of a purged table. */
-static void
-note_purged(void *is_purged, const QueuedFile *file)
-{
-	*(bool *) is_purged |= file->is_last_version;
-}
-
-/*
- * Is a hold's tag gone from a version of its source?  If another engine has registered that after
- * a purge, the purged version can still have the tag.
- */
-static bool
-is_tag_gone(const Hold *hold, const LakeTable *version)
-{
-	bool		is_purged = false;
-
-	if (table_find_ref(lake_current_arena(), version, hold_tag(hold)) != NULL)
-		return false;
-	deletion_queue_visit(hold->source_uuid, note_purged, &is_purged);
-	return !is_purged;
-}
-
 /* A copy of the table in another catalog has the same UUID, but tags of its own. */
 static void
 forget_ended(const LakeServerOptions *server, const char *uuid, const LakeTable *version)
@@ -527,7 +504,8 @@ forget_ended(const LakeServerOptions *server, const char *uuid, const LakeTable 
 	{
 		if (hold->kept_until == HOLD_ENDED &&
 			strcmp(hold->catalog, registry_catalog_key(server)) == 0 &&
-			(version == NULL || is_tag_gone(hold, version)))
+			(version == NULL ||
+			 table_find_ref(lake_current_arena(), version, hold_tag(hold)) == NULL))
 			delete_row(hold);
 	}
 }
@@ -602,8 +580,8 @@ find_owner(const LakeServerOptions *server, const char *uuid)
 /*
  * Records an ended hold if the clone's owner has the privileges of the source's owner.
  *
- * A role that can write its table's files can make that look like any clone.  So only a table of
- * the source's owner counts.  That role could as well delete the source's files by hand.
+ * A role that can write its table's files can make that look like any clone.  So other roles'
+ * tables do not count.  The source's owner could as well delete the source's files by hand.
  */
 bool
 hold_release_unrecorded(const CleanupTable *holder, const LakeTable *clone)

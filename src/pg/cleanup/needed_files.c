@@ -208,19 +208,9 @@ lacks_held_snapshot(const CleanupTable *table, const LakeTable *version)
 			return true;
 	}
 
-	/* A tag without a hold may have been lost with a purged version. */
-	foreach_ptr(const char, purged, find_last_versions(table))
-	{
-		const LakeTable *last = metadata_open_if_valid(store, purged);
-		const char *tag = last == NULL ? NULL : holds_find_unknown_tag(last);
-
-		if (tag != NULL && table_find_ref(arena, version, tag) == NULL)
-			return true;
-	}
-
 	/*
-	 * It has no recorded manifest list, so any version elsewhere may be a
-	 * copy.
+	 * An unknown tag has no recorded manifest list, so a version outside the
+	 * table's directories may be a copy.
 	 */
 	return cleanup_table_find(table, path) == NULL && holds_find_unknown_tag(version) != NULL;
 }

@@ -7,10 +7,10 @@
 #include "pg/cleanup/other_tables.h"
 #include "table/cleanup.h"
 
-/* What a candidate for deletion can be.  Each class takes more reading than the previous one. */
+/* What a candidate for deletion can be.  Each kind of file takes more reading than the last. */
 typedef enum FileClass
 {
-	FILE_CLASS_NONE,			/* there is no candidate */
+	FILE_CLASS_NONE,			/* no candidate; only look for obstacles */
 	FILE_CLASS_VERSION,			/* a metadata file, or a file of a log */
 	FILE_CLASS_HISTORY,			/* a history segment, its list or its index */
 	FILE_CLASS_CONTENTS			/* anything that a snapshot might need */

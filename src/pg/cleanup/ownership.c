@@ -13,6 +13,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/pg_extension.h"
 #include "common/hashfn.h"
 #include "miscadmin.h"
@@ -22,6 +23,7 @@
 
 #include "base/bytes_map.h"
 #include "base/text.h"
+#include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
@@ -92,6 +94,38 @@ ownership_lock_adoption(const char *uuid)
 	{
 		(void) LockAcquire(lock_tag(LOCK_SERVER, server->sval), RowExclusiveLock, false, false);
 		LockRelease(lock_tag(LOCK_SERVER, server->sval), RowExclusiveLock, false);
+	}
+}
+
+typedef struct NameSearch
+{
+	const char *name;
+	bool		is_found;
+} NameSearch;
+
+/* QueueVisitor */
+static void
+find_name(void *arg, const QueuedFile *file)
+{
+	NameSearch *search = arg;
+
+	search->is_found |= strcmp(location_name(file->path), search->name) == 0;
+}
+
+/* A new table can have the directory of a purged one, but not the names of its files. */
+void
+ownership_cancel_purge(const char *metadata_location)
+{
+	foreach_ptr(const QueuedFile, last, deletion_queue_find_purges(metadata_location))
+	{
+		NameSearch	search = {location_name(metadata_location)};
+
+		deletion_queue_visit(last->uuid, find_name, &search);
+		if (!search.is_found)
+			continue;
+		ownership_lock_adoption(last->uuid);
+		deletion_queue_cancel(last->uuid, last->queued_at);
+		CommandCounterIncrement();
 	}
 }
 

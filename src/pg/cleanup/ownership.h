@@ -46,6 +46,12 @@ extern void ownership_lock_reuse(const char *uuid);
 extern void ownership_lock_adoption(const char *uuid);
 
 /*
+ * Cancels the purge of a table that another engine is registering, if its metadata file, whose
+ * location is in UTF-8, is queued.  Opens no file, and reads only the rows of purged tables.
+ */
+extern void ownership_cancel_purge(const char *metadata_location);
+
+/*
  * Prepares to delete a table's files that a server has queued.  Returns false if they are being
  * used again.  Otherwise, that is prevented until ownership_end_deletion() is called.
  */
