@@ -60,10 +60,10 @@ static Datum
 coerce_varchar(const Coercion *coercion, Datum value)
 {
 	text	   *string = DatumGetTextPP(value);
+	int			size = VARSIZE_ANY_EXHDR(string);
 	int			limit = coercion->typmod - VARHDRSZ;
 
-	if (pg_mbstrlen_with_len(VARDATA_ANY(string),
-							 VARSIZE_ANY_EXHDR(string)) > limit)
+	if (size > limit && pg_mbstrlen_with_len(VARDATA_ANY(string), size) > limit)
 		ereport(ERROR,
 				errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
 				errmsg("value too long for type character varying(%d)",
@@ -123,12 +123,38 @@ coercion_create(MemoryContext context, const LakeType *type, Oid base,
 	return coercion;
 }
 
+static pg_attribute_always_inline bool
+are_multiples(const Datum *values, uint32 count, int64 unit)
+{
+	bool		result = true;
+
+	for (uint32 i = 0; i < count; i++)
+		result &= DatumGetInt64(values[i]) % unit == 0;
+	return result;
+}
+
+/* The usual precisions get constant units, which need no division. */
+bool
+coercion_passes_times(const Coercion *coercion, const Datum *values, uint32 count)
+{
+	if (coercion->coerce != coerce_time)
+		return false;
+	if (coercion->unit == USECS_PER_SEC)
+		return are_multiples(values, count, USECS_PER_SEC);
+	if (coercion->unit == 1000)
+		return are_multiples(values, count, 1000);
+	return are_multiples(values, count, coercion->unit);
+}
+
 void
 coercion_apply(const Coercion *coercion, Datum *values, const bool *nulls,
 			   uint32 count, MemoryContext context)
 {
-	MemoryContext caller = MemoryContextSwitchTo(context);
+	MemoryContext caller;
 
+	if (coercion_passes_times(coercion, values, count))
+		return;
+	caller = MemoryContextSwitchTo(context);
 	for (uint32 i = 0; i < count; i++)
 	{
 		if (!nulls[i])

@@ -24,4 +24,10 @@ extern void coercion_apply(const Coercion *coercion, Datum *values,
 						   const bool *nulls, uint32 count,
 						   MemoryContext context);
 
+/*
+ * Is this the coercion of a time or timestamp, and would it accept all of these values?  A NULL
+ * must be given as 0.  The result can be false for an infinity.
+ */
+extern bool coercion_passes_times(const Coercion *coercion, const Datum *values, uint32 count);
+
 #endif							/* LAKE_COERCE_H */

@@ -605,7 +605,7 @@ static bool
 is_lossless(const LakeRelation *relation, const LakeColumn *column)
 {
 	const LakeField *field = column->field;
-	Oid			type = column->type_oid;
+	Oid			type = column->type_oid == VARCHAROID ? TEXTOID : column->type_oid;
 
 	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID || field->is_generated)
 		return false;

@@ -5,6 +5,7 @@
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
 #include "utils/datum.h"
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
@@ -189,6 +190,51 @@ bytes_equal(const WordType *words, Word a, Word b)
 	return is_equal;
 }
 
+static inline int
+unpadded_length(struct varlena *value)
+{
+	return bpchartruelen(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value));
+}
+
+static uint64_t
+padded_hash(const WordType *words, Word word)
+{
+	struct varlena *value = detoast(word);
+	uint64		hash = hash_xxh3(VARDATA_ANY(value), unpadded_length(value));
+
+	free_if_copy(value, word);
+	return hash;
+}
+
+static bool
+padded_equal(const WordType *words, Word a, Word b)
+{
+	struct varlena *left = detoast(a);
+	struct varlena *right = detoast(b);
+	int			length = unpadded_length(left);
+	bool		is_equal = length == unpadded_length(right) &&
+		memcmp(VARDATA_ANY(left), VARDATA_ANY(right), length) == 0;
+
+	free_if_copy(left, a);
+	free_if_copy(right, b);
+	return is_equal;
+}
+
+/*
+ * An enum needs these callbacks because words without them are taken to be in their type's order.
+ */
+static uint64_t
+enum_hash(const WordType *words, Word word)
+{
+	return word_mix(0, DatumGetObjectId((Datum) word));
+}
+
+static bool
+enum_equal(const WordType *words, Word a, Word b)
+{
+	return DatumGetObjectId((Datum) a) == DatumGetObjectId((Datum) b);
+}
+
 static uint64_t
 uuid_word_hash(const WordType *words, Word word)
 {
@@ -294,16 +340,26 @@ vector_type_create_key(Oid type_oid, Oid operator, Oid collation)
 {
 	VectorType *type = vector_type_create(type_oid);
 	Oid			function = get_opcode(operator);
+	bool		is_bytewise = OidIsValid(collation) && get_collation_isdeterministic(collation);
 	RegProcedure left_hash;
 	RegProcedure right_hash;
 
 	privilege_check_execute(function);
 	if (type->kind <= DATUM_INT64 && is_integer_equality(function))
 		return type;
-	if (function == F_BYTEAEQ ||
-		(function == F_TEXTEQ && OidIsValid(collation) && get_collation_isdeterministic(collation)))
+	if (function == F_BYTEAEQ || (function == F_TEXTEQ && is_bytewise))
 		return vector_type_create_bytes(type_oid);
-	if (function == F_UUID_EQ)
+	if (function == F_BPCHAREQ && is_bytewise)
+	{
+		type->words.hash = padded_hash;
+		type->words.equal = padded_equal;
+	}
+	else if (function == F_ENUM_EQ)
+	{
+		type->words.hash = enum_hash;
+		type->words.equal = enum_equal;
+	}
+	else if (function == F_UUID_EQ)
 	{
 		type->words.hash = uuid_word_hash;
 		type->words.equal = uuid_word_equal;

@@ -9,6 +9,7 @@
 
 #include "catalog/pg_type.h"
 
+#include "pg/datum/coerce.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_column.h"
@@ -27,13 +28,17 @@ map_integers(const VectorType *type, WordMapping *mapping)
 	return type->base == INT2OID || type->base == INT4OID || type->base == INT8OID;
 }
 
-/* Finds the mapping that agrees with the column's converter, if there is one. */
+/*
+ * Finds the mapping that agrees with the column's converter, if there is one.  The precision of a
+ * timestamp remains to be checked.
+ */
 static bool
 find_mapping(const ColumnConverter *converter, const VectorType *type, WordMapping *mapping)
 {
 	int64		max;
 
-	if (converter->coercion != NULL || converter->checks_domain)
+	if (converter->checks_domain ||
+		(converter->coercion != NULL && type->base != TIMESTAMPOID && type->base != TIMESTAMPTZOID))
 		return false;
 	switch (converter->type->kind)
 	{
@@ -115,6 +120,7 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 				 uint32 count, bool missing_ok, BatchAttempt *attempt)
 {
 	ScanColumn *column = find_column(scan, attribute);
+	const Coercion *coercion;
 	const LakeVector *vector;
 	LakeErrorContext errctx;
 	WordMapping mapping;
@@ -123,9 +129,12 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 	if (column == NULL || attempt->is_abandoned)
 		return word_null_column();
 	vector = scan_fetch_vector(scan, attribute, type, rows, count, &mapping);
+	coercion = column->converter->coercion;
 	lake_context_push(&errctx, "scanning", scan->version.title);
 	if (vector == NULL ||
-		!vector_words_load(lake_current_arena(), vector, &mapping, rows, count, &result))
+		!vector_words_load(lake_current_arena(), vector, &mapping, rows, count, &result) ||
+		(coercion != NULL &&
+		 !coercion_passes_times(coercion, (const Datum *) result.values, count)))
 		result = fetch_datums(scan, column, type, rows, count, missing_ok, attempt);
 	lake_context_pop(&errctx);
 	return result;
