@@ -138,8 +138,7 @@ SELECT * FROM plan(
 -- PostgreSQL must get to reject a pattern that ends in the escape character.
 SELECT * FROM types WHERE s LIKE 'z%\' COLLATE "C";
 
--- Quals on widened columns are pushed down exactly.  Quals on narrowed columns
--- are not, because conversion errors must be raised.
+-- The declared type does not matter, so a skipped row hides its conversion error.
 CREATE FOREIGN TABLE declared (
     id bigint, i numeric, l int, f float8, n9 numeric(9,1), n18 numeric(20,6),
     ts timestamp(0), s varchar(3), b char(1) OPTIONS (column_name 's'),
@@ -151,6 +150,7 @@ SELECT q, n.pushed, n.local FROM unnest(ARRAY[
     'id::numeric > 1.5', 'id::int > 1']) q,
     scan_node('SELECT id FROM declared WHERE ' || q) n;
 SELECT id FROM declared WHERE l < 0;
+SELECT l FROM declared WHERE l > 0;
 
 -- columns that are not in the files: initial defaults, file and position
 CREATE FOREIGN TABLE reserved (

@@ -72,6 +72,7 @@ SELECT * FROM filters('EXECUTE small (100)');
 SELECT * FROM filters('EXECUTE small (100)');
 EXECUTE counted;
 EXECUTE small (100);
+SELECT a FROM cached WHERE a > 100;
 SET client_min_messages = warning;
 DROP SERVER cached CASCADE;
 DROP SCHEMA evolution CASCADE;

@@ -24,7 +24,7 @@ CREATE FOREIGN TABLE secured_all PARTITION OF secured DEFAULT SERVER ward_server
 ALTER TABLE secured ENABLE ROW LEVEL SECURITY;
 CREATE POLICY even ON secured USING (id % 2 = 0);
 CREATE VIEW barrier WITH (security_barrier) AS SELECT id, fee FROM t WHERE id % 2 = 0;
-CREATE VIEW cheap WITH (security_barrier) AS SELECT id FROM small WHERE fee < 10;
+CREATE VIEW cheap WITH (security_barrier) AS SELECT id FROM small WHERE abs(fee) < 10;
 CREATE FUNCTION fees() RETURNS bigint LANGUAGE sql SECURITY DEFINER AS 'SELECT sum(fee) FROM small';
 GRANT SELECT ON ids, wards, secured, barrier, cheap TO regress_clerk;
 GRANT SELECT (id), UPDATE (id) ON t TO regress_clerk;

@@ -124,7 +124,7 @@ SELECT min(n), min(e), max(c), min(i), max(i) FROM t;
 DELETE FROM t WHERE n >= 10 AND c <> 'a';
 CREATE TYPE wrapped AS (n inet);
 CREATE FOREIGN TABLE no (w wrapped) :new 'no', partition_by 'bucket(4, w.n)');
-CREATE FOREIGN TABLE no (e state) :new 'no', sort_by 'e');
+CREATE FOREIGN TABLE no (n inet) :new 'no', sort_by 'n');
 ALTER TABLE t OPTIONS (ADD partition_by 'n');
 ALTER TABLE t OPTIONS (ADD sort_by 'i');
 SELECT lake.rewrite_data_files('t', 'sort', 'i DESC');

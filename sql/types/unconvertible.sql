@@ -32,7 +32,10 @@ SELECT col, result('SELECT count(%I) FROM t', col), result('SELECT count(%I) FRO
   result('SELECT count(%I) FROM (TABLE t LIMIT 4) l', col), result('SELECT count(*) FROM t WHERE num_nulls(%I) = 0 AND abs(id) %% 5 <> 0', col)
   FROM unnest('{v,d,da,s,c,m,ts,a,p,j}'::name[]) col;
 SELECT sum(v) FROM allowed WHERE v > 1;
+SELECT count(*) FROM t WHERE abs(v) > 1 AND id % 5 = 0;
+-- A pushed-down qual converts nothing, but its row can still fail.
 SELECT count(*) FROM t WHERE v > 1 AND id % 5 = 0;
+SELECT v FROM t WHERE v > 1 AND id % 5 = 0;
 -- As a join, NOT IN would discard rows only after the scan has returned them.
 SET lakefdw.enable_vectorized = off;
 SELECT sum(v) FROM t WHERE id NOT IN (SELECT 5 UNION SELECT 1) AND tableoid = 't'::regclass;

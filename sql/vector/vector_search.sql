@@ -78,7 +78,7 @@ SELECT searched('SELECT count(*), sum(a.id * b.id) FROM @ a JOIN lists b ON ' ||
     'a.s = ANY (b.s)', 'a.s = ANY (b.l)', 'a.d = ANY (b.d)', 'a.x + 1 = ANY (b.a)', 'a.k = b.k AND a.x = ANY (b.a)']) condition;
 RESET enable_nestloop;
 SELECT searched('SELECT count(*), sum(a.id * b.id) FROM @ a JOIN lists b ON ' || condition) FROM unnest(ARRAY[
-    'a.x = ALL (b.a)', 'a.x < ANY (b.a)', 'NOT a.x = ANY (b.a)']) condition;
+    'a.x + 0 = ALL (b.a)', 'a.x < ANY (b.a)', 'NOT a.x = ANY (b.a)']) condition;
 
 -- Patterns from the other side, also invalid ones, and more of them than are prepared
 CREATE TABLE patterns AS SELECT unnest(ARRAY['key 1%', '%Y _', 'key 2', '', NULL, '%\_%', '^key [12]+$', repeat('%', 9000) || '3']) AS p;

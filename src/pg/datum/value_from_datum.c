@@ -14,13 +14,16 @@
 #include "catalog/pg_type.h"
 #include "common/int.h"
 #include "mb/pg_wchar.h"
+#include "utils/builtins.h"
 #include "utils/date.h"
+#include "utils/lsyscache.h"
 #include "utils/numeric.h"
 #include "utils/timestamp.h"
 #include "utils/uuid.h"
 
 #include "base/bits.h"
 #include "base/decimal.h"
+#include "base/text.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/util/compat.h"
@@ -301,17 +304,50 @@ copy_bytes(LakeArena *arena, const void *data, size_t len, LakeValue *value)
 	value->bytes.len = len;
 }
 
+/* Copies a string in the server encoding as UTF-8. */
+static ValueFit
+copy_string(LakeArena *arena, const char *string, size_t len, LakeValue *value)
+{
+	const char *utf8 = pg_server_to_any(string, (int) len, PG_UTF8);
+
+	copy_bytes(arena, utf8, utf8 == string ? len : strlen(utf8), value);
+	return VALUE_EXACT;
+}
+
 static ValueFit
 string_from_text(LakeArena *arena, const LakeType *type, Datum datum,
 				 LakeValue *value)
 {
 	text	   *string = DatumGetTextPP(datum);
-	int			len = VARSIZE_ANY_EXHDR(string);
-	const char *utf8 = pg_server_to_any(VARDATA_ANY(string), len, PG_UTF8);
 
-	if (utf8 != VARDATA_ANY(string))
-		len = (int) strlen(utf8);
-	copy_bytes(arena, utf8, len, value);
+	return copy_string(arena, VARDATA_ANY(string), VARSIZE_ANY_EXHDR(string), value);
+}
+
+/* Leaves out the padding, as we do when we store a char(n). */
+static ValueFit
+string_from_bpchar(LakeArena *arena, const LakeType *type, Datum datum, LakeValue *value)
+{
+	BpChar	   *string = DatumGetBpCharPP(datum);
+
+	return copy_string(arena, VARDATA_ANY(string),
+					   bpchartruelen(VARDATA_ANY(string), VARSIZE_ANY_EXHDR(string)), value);
+}
+
+static ValueFit
+string_from_name(LakeArena *arena, const LakeType *type, Datum datum, LakeValue *value)
+{
+	const char *name = NameStr(*DatumGetName(datum));
+
+	return copy_string(arena, name, strlen(name), value);
+}
+
+static ValueFit
+string_from_enum(LakeArena *arena, const LakeType *type, Datum datum, LakeValue *value)
+{
+	char	   *label = DatumGetCString(DirectFunctionCall1(enum_out, datum));
+
+	(void) copy_string(arena, label, strlen(label), value);
+	pfree(label);
 	return VALUE_EXACT;
 }
 
@@ -333,11 +369,18 @@ bytes_from_bytea(LakeArena *arena, const LakeType *type, Datum datum,
 	return VALUE_EXACT;
 }
 
+/* Bounds and partition values of strings are truncated by characters, so these must be valid. */
+static ValueFit
+string_from_bytea(LakeArena *arena, const LakeType *type, Datum datum, LakeValue *value)
+{
+	(void) bytes_from_bytea(arena, type, datum, value);
+	return text_is_valid(value->bytes) ? VALUE_EXACT : VALUE_UNKNOWN;
+}
+
 /*
- * The supported pairs of types.  These are deliberately omitted: long or
- * decimal with float8 (the comparison rounds), date or timestamp with
- * timestamptz (it depends on TimeZone), nanosecond timestamps (PostgreSQL
- * sees truncated values), and char(n) (trailing spaces are ignored).
+ * The supported pairs of types.  These are deliberately omitted: long or decimal with float8 (the
+ * comparison rounds), date or timestamp with timestamptz (it depends on TimeZone), and nanosecond
+ * timestamps (PostgreSQL sees truncated values).  Conditions on those become ranges instead.
  */
 static const struct
 {
@@ -370,6 +413,10 @@ static const struct
 	{LAKE_TIMESTAMP, DATEOID, timestamp_from_date},
 	{LAKE_TIMESTAMPTZ, TIMESTAMPTZOID, timestamp_from_timestamp},
 	{LAKE_STRING, TEXTOID, string_from_text},
+	{LAKE_STRING, VARCHAROID, string_from_text},
+	{LAKE_STRING, BPCHAROID, string_from_bpchar},
+	{LAKE_STRING, NAMEOID, string_from_name},
+	{LAKE_STRING, BYTEAOID, string_from_bytea},
 	{LAKE_UUID, UUIDOID, uuid_from_uuid},
 	{LAKE_FIXED, BYTEAOID, bytes_from_bytea},
 	{LAKE_BINARY, BYTEAOID, bytes_from_bytea},
@@ -384,7 +431,7 @@ find_pair(const LakeType *type, Oid type_oid)
 		if (pairs[i].kind == type->kind && pairs[i].oid == type_oid)
 			return pairs[i].convert;
 	}
-	return NULL;
+	return type->kind == LAKE_STRING && type_is_enum(type_oid) ? string_from_enum : NULL;
 }
 
 bool

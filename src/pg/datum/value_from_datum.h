@@ -28,7 +28,7 @@ typedef enum ValueFit
 extern bool value_is_comparable(const LakeType *type, Oid type_oid);
 
 /*
- * Converts a non-null Datum of type type_oid to the lake type.  *value is
+ * Converts a non-null Datum of a base type to the lake type.  *value is
  * valid only for VALUE_EXACT and VALUE_BETWEEN.  Bytes are copied into arena.
  */
 extern ValueFit value_from_datum(LakeArena *arena, const LakeType *type,

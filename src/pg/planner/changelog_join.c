@@ -159,6 +159,7 @@ changelog_join_plan(PlannerInfo *root, const ForeignPath *path, List *tlist,
 	List	   *local = extract_actual_clauses(plan->local, false);
 	List	   *columns = pull_var_clause((Node *) tlist, 0);
 	List	   *scan_tlist;
+	ForeignScan *scan;
 
 	/*
 	 * Start with the order of tlist, but include all of the relation's
@@ -170,7 +171,7 @@ changelog_join_plan(PlannerInfo *root, const ForeignPath *path, List *tlist,
 	columns = list_concat(columns, pull_var_clause((Node *) pushed, 0));
 	columns = list_concat(columns, pull_var_clause((Node *) local, 0));
 	scan_tlist = add_to_flat_tlist(NIL, columns);
-	return make_foreignscan(tlist, local, 0, pushed,
+	scan = make_foreignscan(tlist, local, 0, pushed,
 							plan_private(table_attnums(scan_tlist, relid),
 										 list_make2_oid(plan->selector_function,
 														plan->relation->relid),
@@ -178,4 +179,6 @@ changelog_join_plan(PlannerInfo *root, const ForeignPath *path, List *tlist,
 										 parts_columns(scan_tlist, parts, relid,
 													   plan->selector)),
 							scan_tlist, NIL, parts);
+	plan_private_add_widened(scan, extract_actual_clauses(plan->widened, false));
+	return scan;
 }

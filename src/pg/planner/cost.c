@@ -72,6 +72,7 @@ cost_known_predicate(PushScope *scope, const List *quals,
 	Predicate **children;
 	int			count = 0;
 
+	scope->may_widen = true;
 	children = palloc(sizeof *children * (list_length(quals) + 1));
 	foreach_ptr(RestrictInfo, info, quals)
 	{
@@ -131,13 +132,13 @@ estimate_files(LakePlan *plan, Index varno)
 		.varno = varno,
 		.value = pushdown_constant,
 	};
+	List	   *quals = list_concat_copy(plan->pushed, plan->widened);
 	const ScanPlan *files;
 
-	files = cost_plan_files(plan->relation,
-							cost_known_predicate(&scope, plan->pushed, NULL));
+	files = cost_plan_files(plan->relation, cost_known_predicate(&scope, quals, NULL));
 	if (files->rows_planned >= 0)
 		plan->planned_rows = Max(files->rows_planned - files->rows_deleted, 0);
-	if (plan->pushed == NIL)
+	if (quals == NIL)
 		plan->table_rows = plan->planned_rows;
 	plan->planned_files = files->task_count;
 	plan->planned_bytes = Max(files->bytes_planned, 0);
@@ -393,7 +394,8 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 	set_baserel_size_estimates(root, baserel);
 	if (!is_analyzed && list_length(baserel->baserestrictinfo) > 1)
 		baserel->rows = baserel->tuples * cautious_selectivity(root, baserel);
-	limit = plan->planned_rows * selectivity(root, baserel, plan->local);
+	limit = plan->planned_rows *
+		selectivity(root, baserel, list_difference_ptr(plan->local, plan->widened));
 	baserel->rows = clamp_row_est(Min(baserel->rows, limit));
 
 	plan->read_bytes = plan->planned_bytes * column_fraction(baserel, plan);
@@ -412,8 +414,9 @@ cost_scan(PlannerInfo *root, const RelOptInfo *baserel, LakePlan *plan,
 	cost_qual_eval(&local, extract_actual_clauses(plan->local, false), root);
 	/* rows that reach the local quals */
 	rows = Min(plan->planned_rows,
-			   baserel->rows / Max(selectivity(root, baserel, plan->local),
-								   1.0e-10));
+			   baserel->rows /
+			   Max(selectivity(root, baserel, list_difference_ptr(plan->local, plan->widened)),
+				   1.0e-10));
 	*startup = SCAN_START_COST + local.startup +
 		baserel->reltarget->cost.startup;
 	*total = *startup + plan->read_cost +

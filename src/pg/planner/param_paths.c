@@ -61,6 +61,15 @@ is_column(PlannerInfo *root, RelOptInfo *baserel, EquivalenceClass *class,
 		((Var *) node)->varattno == match->attnum;
 }
 
+/* Can a scan look up the rows for a join clause?  Widened ranges are left to the join. */
+static bool
+is_lookup(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
+{
+	return plan_is_pushable(root, baserel, info) ||
+		(info->can_join && OidIsValid(info->hashjoinoperator) &&
+		 plan_can_widen(root, baserel, info));
+}
+
 /*
  * If a join clause can be pushed down, adds the set of outer relations that
  * it requires to the list, avoiding duplicates.
@@ -71,8 +80,7 @@ add_outer(PlannerInfo *root, List *outers, RelOptInfo *baserel, RestrictInfo *in
 	Relids		outer;
 	ListCell   *cell;
 
-	if (!join_clause_is_movable_to(info, baserel) ||
-		!plan_is_pushable(root, baserel, info))
+	if (!join_clause_is_movable_to(info, baserel) || !is_lookup(root, baserel, info))
 		return outers;
 	outer = bms_difference(info->clause_relids, baserel->relids);
 	outer = bms_add_members(outer, baserel->lateral_relids);
@@ -225,7 +233,7 @@ estimate_files(ClauseColumn *column, ParamScan *scan)
 		.value = typical_value,
 		.value_arg = column,
 	};
-	List	   *quals = list_concat_copy(plan->pushed, scan->pushed);
+	List	   *quals = list_concat(list_concat_copy(plan->pushed, plan->widened), scan->pushed);
 	PruneCall	call = {plan->relation};
 
 	scan->files = plan->planned_files;
@@ -382,7 +390,7 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 
 	foreach_ptr(RestrictInfo, clause, info->ppi_clauses)
 	{
-		if (plan_is_pushable(root, baserel, clause))
+		if (is_lookup(root, baserel, clause))
 			scan.pushed = lappend(scan.pushed, clause);
 		else
 			scan.local = lappend(scan.local, clause);

@@ -67,9 +67,13 @@ classify_quals(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 		if (info->pseudoconstant)
 			continue;
 		if (plan_is_pushable(root, baserel, info))
+		{
 			plan->pushed = lappend(plan->pushed, info);
-		else
-			plan->local = lappend(plan->local, info);
+			continue;
+		}
+		plan->local = lappend(plan->local, info);
+		if (plan_can_widen(root, baserel, info))
+			plan->widened = lappend(plan->widened, info);
 	}
 }
 
@@ -740,6 +744,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	LakePlan   *plan = rel->fdw_private;
 	List	   *pushed = NIL;
 	List	   *local = NIL;
+	List	   *widened = NIL;
 	List	   *levels = NIL;
 	List	   *attnums;
 	List	   *unused;
@@ -764,9 +769,11 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 		{
 			local = lappend(local, info->clause);
 			levels = lappend_int(levels, info->security_level);
+			if (plan_can_widen(root, rel, info))
+				widened = lappend(widened, info->clause);
 		}
 	}
-	attnums = exact_attnums(root, plan, pushed, tlist);
+	attnums = exact_attnums(root, plan, list_concat_copy(pushed, widened), tlist);
 	unused = whole_row_unused_columns(root, rel, pushed);
 	omitted = whole_row_omitted_columns(root, rel, unused);
 	scan = make_scan(plan, tlist, local, rel->relid, pushed,
@@ -779,6 +786,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_READS_ALL)) =
 		root->tuple_fraction <= 0 ? list_make1_int(true) : NIL;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) = unused;
+	plan_private_add_widened(scan, widened);
 	member_columns_find_keys(root, rel, pushed);
 	member_columns_add(plan, scan);
 	return scan;

@@ -55,8 +55,8 @@ collect_value(void *arg, Expr *expr, Datum *value, bool *is_null)
  *
  * The scan cannot postpone the error of a subquery that an earlier arm protects.
  */
-bool
-plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
+static bool
+can_translate(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info, bool may_widen)
 {
 	const LakePlan *plan = baserel->fdw_private;
 	List	   *guarded = NIL;
@@ -67,6 +67,7 @@ plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 		.value = pushdown_constant,
 		.value_arg = &guarded,
 		.guarded_value = collect_value,
+		.may_widen = may_widen,
 	};
 	Predicate  *predicate;
 
@@ -78,6 +79,19 @@ plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 			  evaluation_initplan_can_fail((Node *) info->clause, root));
 	return pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO &&
 		!evaluation_initplan_can_fail((Node *) guarded, root);
+}
+
+bool
+plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
+{
+	return can_translate(root, baserel, info, false);
+}
+
+/* The scan gets a second copy of the qual, which must not have effects or plans of its own. */
+bool
+plan_can_widen(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
+{
+	return can_translate(root, baserel, info, true) && scan_can_evaluate((Node *) info->clause);
 }
 
 /*

@@ -23,6 +23,7 @@ typedef struct LakePlan
 	const LakeSnapshot *before; /* start of the changes, or NULL if unknown */
 	List	   *pushed;			/* pushed-down RestrictInfos */
 	List	   *local;			/* remaining RestrictInfos */
+	List	   *widened;		/* those of them that still skip data */
 	Bitmapset  *attnums;		/* output columns, as by pull_varattnos() */
 	List	   *members;		/* struct members that are read as columns */
 	List	   *whole_columns;	/* if there are any, the other attnums */
@@ -63,6 +64,9 @@ extern bool plan_try_estimate(const LakePlan *plan, void (*function) (void *arg)
 
 /* Can the qual be pushed down, assuming that its parameters are known? */
 extern bool plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info);
+
+/* Can the scan skip data by a weaker form of a qual that cannot be pushed down? */
+extern bool plan_can_widen(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info);
 
 /* Sets parallel_safe for a path that is not parallel-aware. */
 extern void plan_set_parallel_safety(ForeignPath *path, const LakePlan *plan);

@@ -1,18 +1,26 @@
 /*
  * Recognizing the columns that can be operands of a pushed-down qual.
  *
- * A column qualifies if comparing its stored values has the same result as
- * converting them to the declared type and comparing those.
+ * This is the one rule for what a declared type allows.  Apart from the types that are stored as
+ * their text, every type that can read a field preserves its values and their order, or raises an
+ * error.  So a narrower type or a domain makes no difference, although a skipped row can then hide
+ * its conversion error.  StoredForm names the few exceptions.
  */
 #include "postgres.h"
 
+#include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
+#include "utils/lsyscache.h"
 
+#include "pg/config/guc.h"
+#include "pg/datum/typemap.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/struct_member.h"
+#include "pg/relation/primary_key.h"
 #include "pg/util/compat.h"
 
 /*
@@ -58,93 +66,56 @@ is_exact_type(LakeTypeKind kind, Oid type_oid)
 	return false;
 }
 
-/*
- * Does the type modifier allow every value of the lake type?  A narrower one
- * raises an error for some rows, which a pushed-down qual would hide.
- */
+/* Is the field a single value that comparisons can read? */
 static bool
-is_exact_typmod(const LakeType *type, Oid type_oid, int32 typmod)
+is_plain_field(const LakeField *field)
 {
-	int			precision;
-	int			scale;
+	LakeTypeKind kind = field->type->kind;
 
-	if (typmod < 0)
-		return true;
-	switch (type_oid)
+	return !lake_type_is_nested(field->type) && kind != LAKE_VARIANT && kind != LAKE_GEOMETRY &&
+		kind != LAKE_GEOGRAPHY;
+}
+
+/* Fills *operand for a field that is read as a type.  Returns false if it cannot be compared. */
+static bool
+describe_field(const LakeField *field, Oid type_oid, Operand *operand)
+{
+	LakeTypeKind kind = field->type->kind;
+	Oid			base = getBaseType(type_oid);
+
+	*operand = (Operand) {field, base, STORED_VALUE};
+	if (!is_plain_field(field) || !typemap_is_readable(field->type, base, -1))
+		return false;
+
+	/*
+	 * Another server encoding may sort strings differently, or be unable to
+	 * represent them.
+	 */
+	if (kind == LAKE_STRING && GetDatabaseEncoding() != PG_UTF8)
+		return false;
+	if (base == BPCHAROID)
+		operand->form = STORED_PADDED;
+	else if (kind == LAKE_TIMESTAMP_NS || kind == LAKE_TIMESTAMPTZ_NS)
+		operand->form = STORED_NANOSECONDS;
+	else if (typemap_uses_text_form(field->type, base))
 	{
-		case NUMERICOID:
-			if (type->kind != LAKE_DECIMAL)
-				return false;
-			precision = ((typmod - VARHDRSZ) >> 16) & 0xffff;
-
-			/*
-			 * The scale is an 11-bit signed number; see PostgreSQL's
-			 * numeric.c.
-			 */
-			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
-			return scale >= type->scale &&
-				precision - scale >= type->precision - type->scale;
-		case TIMEOID:
-		case TIMESTAMPOID:
-		case TIMESTAMPTZOID:
-			return typmod >= MAX_TIMESTAMP_PRECISION;
-		default:
-			return false;
+		operand->form = STORED_LABEL;
+		return type_is_enum(base);
 	}
-}
-
-/*
- * Strings are compared as UTF-8 bytes.  Another server encoding may sort them
- * differently, or be unable to represent them.
- */
-static bool
-is_exact_encoding(LakeTypeKind kind)
-{
-	return kind != LAKE_STRING || GetDatabaseEncoding() == PG_UTF8;
-}
-
-/*
- * A smallint column is stored as int, so a pushed-down qual can skip a value that
- * would raise an error.  For a partition column, pruning matters more.
- */
-static bool
-is_smallint_partition(const LakeTable *table, const LakeColumn *column)
-{
-	if (column->type_oid != INT2OID || column->field->type->kind != LAKE_INT)
-		return false;
-	lake_check_interrupts();
-	for (int i = 0; i < table->spec_count; i++)
-	{
-		for (int j = 0; j < table->specs[i].field_count; j++)
-		{
-			if (table->specs[i].fields[j].source_id == column->field->id)
-				return true;
-		}
-	}
-	return false;
-}
-
-/* Implements column_operand_match() for a Var without a cast. */
-static bool
-match_var(const LakeRelation *relation, Index varno,
-		  const Var *var, Operand *operand)
-{
-	const LakeColumn *column;
-	const LakeField *field;
-
-	if (var->varno != varno || var->varlevelsup != 0 ||
-		var->varattno <= 0 || var->varattno > relation->column_count)
-		return false;
-	column = &relation->columns[var->varattno - 1];
-	field = column->field;
-	if (field == NULL || !is_exact_encoding(field->type->kind) ||
-		!(is_exact_type(field->type->kind, column->type_oid) ||
-		  is_smallint_partition(relation->table, column)) ||
-		!is_exact_typmod(field->type, column->type_oid, column->typmod))
-		return false;
-	operand->field = field;
-	operand->type_oid = column->type_oid;
 	return true;
+}
+
+/* Returns the column that a node is a Var of, if it is bound to a field, or else NULL. */
+static const LakeColumn *
+find_column(const LakeRelation *relation, Index varno, const Node *node)
+{
+	const Var  *var = (const Var *) node;
+
+	if (!IsA(node, Var) || var->varno != varno || var->varlevelsup != 0 ||
+		var->varattno <= 0 || var->varattno > relation->column_count ||
+		relation->columns[var->varattno - 1].field == NULL)
+		return NULL;
+	return &relation->columns[var->varattno - 1];
 }
 
 /*
@@ -159,60 +130,102 @@ is_exact_json_cast(LakeTypeKind kind, Oid type_oid)
 		is_exact_type(kind, type_oid);
 }
 
-/* Implements column_operand_match() for a Var or a member of a struct. */
+/* Implements column_operand_match() for a member of a struct. */
 static bool
-match_column(const LakeRelation *relation, Index varno, Node *node, Operand *operand)
+match_member(const LakeRelation *relation, Index varno, Node *node, Operand *operand)
 {
 	bool		is_parsed = IsA(node, CoerceViaIO);
 	MemberPath	path;
-	LakeTypeKind kind;
+	const LakeField *field;
 
-	if (IsA(node, Var))
-		return match_var(relation, varno, (Var *) node, operand);
-	if (!member_path_match(is_parsed ? (Node *) ((CoerceViaIO *) node)->arg : node, varno, &path))
+	if (!member_path_match(is_parsed ? (Node *) ((CoerceViaIO *) node)->arg : node, varno, &path) ||
+		(field = member_path_field(relation, &path)) == NULL)
 		return false;
-	operand->field = member_path_field(relation, &path);
-	operand->type_oid = exprType(node);
-	if (operand->field == NULL)
+	if (is_parsed && !(path.is_json && is_exact_json_cast(field->type->kind, exprType(node))))
 		return false;
-	kind = operand->field->type->kind;
-	if (is_parsed)
-		return path.is_json && is_exact_json_cast(kind, operand->type_oid);
-	return is_exact_encoding(kind) && is_exact_type(kind, operand->type_oid) &&
-		is_exact_typmod(operand->field->type, operand->type_oid, exprTypmod(node));
+	return describe_field(field, exprType(node), operand);
+}
+
+/* Returns the argument if node might be a cast without a type modifier, or else NULL. */
+static Node *
+cast_argument(const Node *node)
+{
+	if (IsA(node, RelabelType))
+		return (Node *) ((const RelabelType *) node)->arg;
+	if (IsA(node, CoerceViaIO))
+		return (Node *) ((const CoerceViaIO *) node)->arg;
+	if (IsA(node, FuncExpr) && list_length(((const FuncExpr *) node)->args) == 1)
+		return linitial(((const FuncExpr *) node)->args);
+	return NULL;
 }
 
 /*
- * A function call counts as a cast only if pg_cast lists it; having the right
- * argument and result types is not enough.
+ * Applies a cast to *operand, and returns whether it preserves the values.  A function call counts
+ * as a cast only if pg_cast lists it; having the right argument and result types is not enough.
  */
-bool
-column_operand_match(const LakeRelation *relation, Index varno,
-					 Node *node, Operand *operand)
+static bool
+apply_cast(const Node *cast, Operand *operand)
 {
-	Node	   *arg;
-	Oid			result_type = exprType(node);
-	Oid			cast_function;
+	Oid			source = operand->type_oid;
+	Oid			target = getBaseType(exprType(cast));
+	bool		is_text = target == TEXTOID || target == VARCHAROID;
+	Oid			function;
 
-	if (IsA(node, RelabelType))
-		arg = (Node *) ((RelabelType *) node)->arg;
-	else if (IsA(node, FuncExpr) &&
-			 list_length(((FuncExpr *) node)->args) == 1)
-		arg = linitial(((FuncExpr *) node)->args);
-	else
-		return match_column(relation, varno, node, operand);
-	/* Accept a single cast: varchar to text, or a numeric widening. */
-	if (!match_column(relation, varno, arg, operand) ||
-		!is_exact_type(operand->field->type->kind, result_type))
+	operand->type_oid = target;
+	if (IsA(cast, RelabelType) && source == target)
+		return true;
+	if (IsA(cast, CoerceViaIO))
+	{
+		bool		is_label = operand->form == STORED_LABEL;
+
+		operand->form = STORED_VALUE;
+		return is_label && is_text;
+	}
+	if (IsA(cast, FuncExpr) &&
+		(((const FuncExpr *) cast)->funcid >= FirstNormalObjectId ||
+		 find_coercion_pathway(target, source, COERCION_EXPLICIT,
+							   &function) != COERCION_PATH_FUNC ||
+		 function != ((const FuncExpr *) cast)->funcid))
 		return false;
-	if (IsA(node, FuncExpr) &&
-		(find_coercion_pathway(result_type, operand->type_oid,
-							   COERCION_EXPLICIT,
-							   &cast_function) != COERCION_PATH_FUNC ||
-		 cast_function != ((FuncExpr *) node)->funcid))
-		return false;
-	operand->type_oid = result_type;
-	return true;
+	if (target == BPCHAROID && (source == TEXTOID || source == VARCHAROID))
+	{
+		operand->form = STORED_PADDED;
+		return true;
+	}
+	return operand->form != STORED_LABEL && is_exact_type(operand->field->type->kind, target);
+}
+
+bool
+column_operand_match(const LakeRelation *relation, Index varno, Node *node, Operand *operand)
+{
+	const LakeColumn *column = find_column(relation, varno, node);
+	Node	   *argument = cast_argument(node);
+
+	check_stack_depth();
+	if (column != NULL)
+	{
+		if (!describe_field(column->field, column->type_oid, operand))
+			return false;
+		if (operand->form == STORED_PADDED && primary_key_is_canonical(relation, column))
+			operand->form = STORED_VALUE;
+		return true;
+	}
+	if (match_member(relation, varno, node, operand))
+		return true;
+	return argument != NULL && column_operand_match(relation, varno, argument, operand) &&
+		apply_cast(node, operand);
+}
+
+const LakeField *
+column_operand_null_field(const LakeRelation *relation, Index varno, Node *node)
+{
+	const LakeColumn *column = find_column(relation, varno, node);
+	Operand		operand;
+
+	if (column != NULL && is_plain_field(column->field) &&
+		typemap_is_readable(column->field->type, column->type_oid, column->typmod))
+		return column->field;
+	return column_operand_match(relation, varno, node, &operand) ? operand.field : NULL;
 }
 
 const LakeField *
@@ -220,9 +233,17 @@ column_operand_sort_field(const LakeRelation *relation, Index varno, Node *node,
 {
 	Operand		operand;
 
-	if (!column_operand_match(relation, varno, node, &operand) ||
-		(operand.field->type->kind == LAKE_STRING &&
-		 !(OidIsValid(collation) && compat_collation_is_c(collation))))
+	if (!column_operand_match(relation, varno, node, &operand))
 		return NULL;
-	return operand.field;
+	if (type_is_collatable(operand.type_oid) &&
+		!(OidIsValid(collation) && compat_collation_is_c(collation)))
+		return NULL;
+
+	/*
+	 * Truncation makes ties, which a threshold on the stored values would
+	 * break.
+	 */
+	if (operand.form == STORED_NANOSECONDS && !lake_truncate_nanoseconds)
+		return operand.field;
+	return operand.form == STORED_VALUE ? operand.field : NULL;
 }

@@ -4,7 +4,7 @@
 #ifndef LAKE_PLAN_PRIVATE_H
 #define LAKE_PLAN_PRIVATE_H
 
-#include "nodes/pg_list.h"
+#include "nodes/plannodes.h"
 
 /*
  * Indexes of the items in ForeignScan.fdw_private.  An Integer node has only
@@ -63,11 +63,23 @@ typedef enum LakePrivate
 
 	/* For ReplicaScanHooks.begin, or NIL if only the lake table is read. */
 	LAKE_PRIVATE_REPLICA,
+
+	/*
+	 * Integer list with the number of widened quals at the end of fdw_exprs,
+	 * or NIL.
+	 */
+	LAKE_PRIVATE_WIDENED,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
 
 /* Builds fdw_private from its first four members; the others are NIL. */
 extern List *plan_private(List *attnums, List *selector, List *target,
 						  List *outer_columns);
+
+/* Gives a scan copies of some of its plan quals, by whose widened forms it skips data. */
+extern void plan_private_add_widened(ForeignScan *scan, const List *quals);
+
+/* Is the element of fdw_exprs with this index such a qual? */
+extern bool plan_private_is_widened(const ForeignScan *scan, int index);
 
 #endif							/* LAKE_PLAN_PRIVATE_H */

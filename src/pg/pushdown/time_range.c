@@ -1,25 +1,26 @@
 /*
- * Conditions on a truncated date or timestamp, as ranges of the column.
+ * Conditions on a converted, truncated or shifted date or timestamp, as ranges of the column.
  *
- * The supported functions never decrease as their argument grows.  The rows
- * with "f(column) >= value" are therefore those from some point on, which we
- * find by bisection.  That calls PostgreSQL's own functions, so none of their
- * calendar rules is repeated here.
+ * The comparison defines a set of values of its operand.  We undo the operand's steps from the
+ * outside in, and each time find the set of inputs whose results are in the previous set.
  *
- * The exception is a clock that is set back: in St. John's, 00:01 used to be
- * followed by 23:01 of the previous day.  Near the point that we found, each
- * period with a constant UTC offset is therefore searched separately.
+ * A step never decreases as its input grows.  The inputs with "f(input) >= value" are therefore
+ * those from some point on, which we find by bisection.  That calls PostgreSQL's own functions, so
+ * none of their calendar rules is repeated here.  There are two exceptions.
+ *
+ * 1. Clocks change.  In St. John's, 00:01 used to be followed by 23:01 of the previous day, and a
+ * local time that is skipped in spring converts to a later instant than the next valid one.  Near
+ * the point that we found, each period between two such changes is searched separately.
+ *
+ * 2. Adding a month maps January 30 and 31 to one day, and adding a day can cross a change of the
+ * clock.  The set is then extended by more than the distance of any two inputs that change order.
  */
 #include "postgres.h"
 
 #include "access/nbtree.h"
-#include "catalog/pg_type.h"
+#include "common/int.h"
 #include "nodes/nodeFuncs.h"
-#include "parser/scansup.h"
-#include "utils/builtins.h"
 #include "utils/date.h"
-#include "utils/datetime.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 #include "utils/typcache.h"
@@ -27,191 +28,218 @@
 #include "base/bits.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/time_range.h"
+#include "pg/pushdown/time_step.h"
+#include "pg/util/compat.h"
 #include "pg/util/epoch.h"
+#include "pg/util/runtime_pg.h"
+#include "runtime/array.h"
 
-/* The days since 1970 that are searched.  All are finite, and no function overflows for them. */
+/* The days since 2000 that are searched.  All are finite, and no step overflows for them. */
 #define FIRST_DAY	INT64CONST(-2000000)
-#define LAST_DAY	(INFINITY_DAY - 100)
+#define LAST_DAY	(INFINITY_DAY - DAYS_1970_TO_2000 - 100)
+
+/* The limit of each field of a duration.  Three such fields take FIRST_DAY to no error. */
+#define MAX_SHIFT_DAYS	100000
 
 /* More than the difference between any two UTC offsets of a time zone */
 #define MAX_CLOCK_CHANGE	(15 * USECS_PER_DAY)
 
-#define MAX_CALLS	4
+/* More than the distance of two times whose order changes when months are added */
+#define MONTH_DISORDER		(4 * USECS_PER_DAY)
 
-/* The meaning of the text argument that precedes the date or timestamp */
-typedef enum FirstArgument
-{
-	ARGUMENT_NONE,
-	ARGUMENT_UNIT,
-	ARGUMENT_YEAR,
-	ARGUMENT_ZONE
-} FirstArgument;
+#define MAX_STEPS	6
 
-static const struct
-{
-	Oid			function;
-	FirstArgument first;
-	bool		uses_zone;
-}			functions[] = {
-	{F_DATE_TIMESTAMP, ARGUMENT_NONE, false},
-	{F_DATE_TIMESTAMPTZ, ARGUMENT_NONE, true},
-	{F_TIMESTAMP_DATE, ARGUMENT_NONE, false},
-	{F_TIMESTAMPTZ_DATE, ARGUMENT_NONE, true},
-	{F_DATE_TRUNC_TEXT_TIMESTAMP, ARGUMENT_UNIT, false},
-	{F_DATE_TRUNC_TEXT_TIMESTAMPTZ, ARGUMENT_UNIT, true},
-	{F_DATE_TRUNC_TEXT_TIMESTAMPTZ_TEXT, ARGUMENT_UNIT, true},
-	{F_TIMEZONE_TEXT_TIMESTAMPTZ, ARGUMENT_ZONE, true},
-	{F_EXTRACT_TEXT_DATE, ARGUMENT_YEAR, false},
-	{F_EXTRACT_TEXT_TIMESTAMP, ARGUMENT_YEAR, false},
-	{F_EXTRACT_TEXT_TIMESTAMPTZ, ARGUMENT_YEAR, true},
-	{F_DATE_PART_TEXT_TIMESTAMP, ARGUMENT_YEAR, false},
-	{F_DATE_PART_TEXT_TIMESTAMPTZ, ARGUMENT_YEAR, true},
-};
-
-/* ---- recognizing operands ---- */
-
-/* Returns the value of a text constant, or "" for any other expression. */
-static char *
-constant_text(const Node *node)
-{
-	if (!IsA(node, Const) || ((const Const *) node)->constisnull)
-		return pstrdup("");
-	return TextDatumGetCString(((const Const *) node)->constvalue);
-}
-
-/* Is this a unit that date_trunc accepts, or the year if only_year is set? */
-static bool
-is_supported_unit(const Node *node, bool only_year)
-{
-	static const int units[] = {
-		DTK_YEAR, DTK_MILLENNIUM, DTK_CENTURY, DTK_DECADE, DTK_QUARTER, DTK_MONTH,
-		DTK_WEEK, DTK_DAY, DTK_HOUR, DTK_MINUTE, DTK_SECOND, DTK_MILLISEC
-	};
-	char	   *name = constant_text(node);
-	int			unit;
-
-	if (DecodeUnits(0, downcase_identifier(name, strlen(name), false, false), &unit) != UNITS)
-		return false;
-	for (int i = 0; i < (only_year ? 1 : lengthof(units)); i++)
-	{
-		if (units[i] == unit)
-			return true;
-	}
-	return false;
-}
+/* Dates or timestamps, as the integers that PostgreSQL uses for them */
+typedef LAKE_ARRAY(int64) Points;
 
 /*
- * Returns the zone that a constant names, or NULL.  Abbreviations, which take
- * precedence over the names of zones, are not supported, apart from UTC.
+ * A union of ranges.  Membership changes at each of the points, which are in order.  So the
+ * symmetric difference of two sets has the points of both.
  */
-static pg_tz *
-constant_zone(const Node *node)
+typedef struct TimeSet
 {
-	char	   *name = constant_text(node);
+	bool		has_past;		/* are the values before the first point members? */
+	Points		points;
+} TimeSet;
 
-	return strchr(name, '/') != NULL || pg_strcasecmp(name, "UTC") == 0 ?
-		pg_tzset(name) : NULL;
-}
-
-/* Returns the position of the date or timestamp among the arguments. */
-static int
-time_argument(const FuncExpr *call)
-{
-	return list_length(call->args) == 1 ? 0 : 1;
-}
-
-/* Checks a call.  Sets *zone to the time zone that it uses, or to NULL. */
-static bool
-is_supported_call(const FuncExpr *call, pg_tz * *zone)
-{
-	for (int i = 0; i < lengthof(functions); i++)
-	{
-		FirstArgument first = functions[i].first;
-
-		if (functions[i].function != call->funcid)
-			continue;
-		if ((first == ARGUMENT_UNIT || first == ARGUMENT_YEAR) &&
-			!is_supported_unit(linitial(call->args), first == ARGUMENT_YEAR))
-			return false;
-		if (first == ARGUMENT_ZONE)
-			*zone = constant_zone(linitial(call->args));
-		else if (list_length(call->args) == 3)
-			*zone = constant_zone(lthird(call->args));
-		else
-			*zone = functions[i].uses_zone ? session_timezone : NULL;
-		return *zone != NULL || !functions[i].uses_zone;
-	}
-	return false;
-}
-
-bool
-time_operand_match(const LakeRelation *relation, Index varno, Node *node,
-				   TimeOperand *operand)
-{
-	bool		has_outer_zone = false;
-	Operand		column;
-
-	memset(operand, 0, sizeof *operand);
-	operand->type_oid = exprType(node);
-	while (IsA(node, FuncExpr) && list_length(operand->calls) < MAX_CALLS)
-	{
-		FuncExpr   *call = (FuncExpr *) node;
-
-		has_outer_zone |= operand->zone != NULL;
-		if (!is_supported_call(call, &operand->zone))
-			return false;
-		operand->calls = lcons(call, operand->calls);
-		node = list_nth(call->args, time_argument(call));
-	}
-	if (operand->calls == NIL || !column_operand_match(relation, varno, node, &column))
-		return false;
-	operand->field = column.field;
-	/* Successive midnights are in order in every time zone. */
-	if (column.type_oid == DATEOID)
-	{
-		operand->zone = NULL;
-		return true;
-	}
-	/* We know the changes of the clock only in terms of the column's values. */
-	return !has_outer_zone;
-}
-
-/* ---- searching ---- */
-
+/* The test "step(input) >= value", with the comparison reversed if the step is falling */
 typedef struct Search
 {
-	LakeArena  *arena;
-	const TimeOperand *operand;
-	FmgrInfo	calls[MAX_CALLS];
+	const TimeStep *step;		/* its function is invalid for the input itself */
+	FmgrInfo	function;
+	Datum		arguments[MAX_STEP_ARGUMENTS];
 	FmgrInfo	compare;		/* B-tree comparison of the result with value */
 	Datum		value;
 	bool		is_strict;		/* are we looking for > instead of >= ? */
 } Search;
 
-/* Evaluates the comparison for a stored value of the column. */
 static bool
-reaches(Search *search, int64 stored)
+is_time(Oid type_oid)
 {
-	Datum		datum = search->operand->field->type->kind == LAKE_DATE ?
-		DateADTGetDatum(stored - DAYS_1970_TO_2000) :
-		TimestampGetDatum(stored - USECS_1970_TO_2000);
-	ListCell   *cell;
+	return type_oid == DATEOID || type_oid == TIMESTAMPOID || type_oid == TIMESTAMPTZOID;
+}
 
-	foreach(cell, search->operand->calls)
+static int64
+units_per_day(Oid type_oid)
+{
+	return type_oid == DATEOID ? 1 : USECS_PER_DAY;
+}
+
+static Datum
+time_to_datum(Oid type_oid, int64 time)
+{
+	return type_oid == DATEOID ? DateADTGetDatum(time) : TimestampGetDatum(time);
+}
+
+static int64
+time_from_datum(Oid type_oid, Datum datum)
+{
+	return type_oid == DATEOID ? DatumGetDateADT(datum) : DatumGetTimestamp(datum);
+}
+
+/* ---- sets ---- */
+
+static TimeSet
+make_set(bool has_past)
+{
+	return (TimeSet) {has_past, {.arena = lake_current_arena()}};
+}
+
+/* Reverses the membership of all values from a point on. */
+static void
+toggle_from(TimeSet *set, int64 point)
+{
+	Points	   *points = &set->points;
+	size_t		index = 0;
+
+	while (index < points->count && points->items[index] < point)
+		index++;
+	if (index < points->count && points->items[index] == point)
 	{
-		const List *args = ((FuncExpr *) lfirst(cell))->args;
-		FmgrInfo   *function = &search->calls[foreach_current_index(cell)];
-
-		if (list_length(args) == 1)
-			datum = FunctionCall1(function, datum);
-		else if (list_length(args) == 2)
-			datum = FunctionCall2(function, linitial_node(Const, args)->constvalue, datum);
-		else
-			datum = FunctionCall3(function, linitial_node(Const, args)->constvalue, datum,
-								  lthird_node(Const, args)->constvalue);
+		points->count--;
+		memmove(&points->items[index], &points->items[index + 1],
+				(points->count - index) * sizeof point);
+		return;
 	}
-	return DatumGetInt32(FunctionCall2(&search->compare, datum, search->value)) >=
-		(search->is_strict ? 1 : 0);
+	lake_array_append(points, point);
+	memmove(&points->items[index + 1], &points->items[index],
+			(points->count - 1 - index) * sizeof point);
+	points->items[index] = point;
+}
+
+/* Does the range before the point with this index belong to the set? */
+static bool
+has_range(const TimeSet *set, size_t index)
+{
+	return set->has_past != (index % 2 == 1);
+}
+
+/* ---- time zones ---- */
+
+/* A change of a zone's offset from UTC, in microseconds */
+typedef struct Transition
+{
+	TimestampTz time;
+	int64		before;
+	int64		after;
+} Transition;
+
+/* Finds the first change after transition->time.  Returns false if there is none up to limit. */
+static bool
+next_transition(const pg_tz *zone, TimestampTz limit, Transition *transition)
+{
+	pg_time_t	seconds = bits_floor_div(transition->time + USECS_1970_TO_2000, USECS_PER_SEC);
+	pg_time_t	boundary;
+	long		offsets[2];
+	int			is_dst[2];
+	int			found = pg_next_dst_boundary(&seconds, &offsets[0], &is_dst[0], &boundary,
+											 &offsets[1], &is_dst[1], zone);
+
+	if (found < 0 || (found > 0 && boundary <= seconds))
+		elog(ERROR, "could not find the next time zone transition");
+	if (found == 0 || boundary > (limit + USECS_1970_TO_2000) / USECS_PER_SEC)
+		return false;
+	transition->time = boundary * USECS_PER_SEC - USECS_1970_TO_2000;
+	transition->before = offsets[0] * USECS_PER_SEC;
+	transition->after = offsets[1] * USECS_PER_SEC;
+	return true;
+}
+
+/* Returns the difference between the greatest and the least offset of a zone in a period. */
+static int64
+offset_spread(const pg_tz *zone, TimestampTz start, TimestampTz end)
+{
+	Transition	transition = {start};
+	int64		least = PG_INT64_MAX;
+	int64		greatest = PG_INT64_MIN;
+
+	while (next_transition(zone, end, &transition))
+	{
+		least = Min(least, Min(transition.before, transition.after));
+		greatest = Max(greatest, Max(transition.before, transition.after));
+	}
+	return least <= greatest ? greatest - least : 0;
+}
+
+/* Adds a point to a set that serves as a sorted list. */
+static void
+add_break(TimeSet *breaks, int64 point)
+{
+	for (size_t i = 0; i < breaks->points.count; i++)
+	{
+		if (breaks->points.items[i] == point)
+			return;
+	}
+	toggle_from(breaks, point);
+}
+
+/* Returns the inputs of a step, around a point, at which its result can jump back. */
+static Points
+find_breaks(const TimeStep *step, int64 point)
+{
+	TimeSet		breaks = make_set(false);
+	Transition	transition = {point - MAX_CLOCK_CHANGE};
+
+	while (next_transition(step->zone, point + MAX_CLOCK_CHANGE, &transition))
+	{
+		if (step->input_type == TIMESTAMPTZOID)
+			add_break(&breaks, transition.time);
+		else
+		{
+			add_break(&breaks, transition.time + transition.before);
+			add_break(&breaks, transition.time + transition.after);
+		}
+	}
+	return breaks.points;
+}
+
+/* ---- searching ---- */
+
+static Datum
+apply_step(Search *search, int64 input)
+{
+	const TimeStep *step = search->step;
+	Datum	   *arguments = search->arguments;
+
+	arguments[step->position] = time_to_datum(step->input_type, input);
+	if (!OidIsValid(step->function))
+		return arguments[0];
+	if (list_length(step->arguments) == 1)
+		return FunctionCall1(&search->function, arguments[0]);
+	if (list_length(step->arguments) == 2)
+		return FunctionCall2(&search->function, arguments[0], arguments[1]);
+	return FunctionCall3(&search->function, arguments[0], arguments[1], arguments[2]);
+}
+
+static bool
+reaches(Search *search, int64 input)
+{
+	int			order = DatumGetInt32(FunctionCall2(&search->compare, apply_step(search, input),
+													search->value));
+
+	if (order == 0)
+		return !search->is_strict;
+	return (order > 0) != time_step_is_falling(search->step);
 }
 
 /* Returns the first value in [low, end) that reaches(), or else end. */
@@ -230,113 +258,349 @@ bisect(Search *search, int64 low, int64 end)
 	return low;
 }
 
-/* Returns the next change of the UTC offset after a time, or at most limit. */
+/* Finds an input at which reaches() becomes true.  Returns false if all are on one side. */
+static bool
+find_point(Search *search, int64 *point)
+{
+	int64		day = units_per_day(search->step->input_type);
+
+	*point = bisect(search, FIRST_DAY * day, LAST_DAY * day);
+	return *point > FIRST_DAY * day && *point < LAST_DAY * day;
+}
+
+/* Reverses the membership of exactly the inputs that reach the value.  Fails like find_point(). */
+static bool
+toggle_reaching(Search *search, TimeSet *set)
+{
+	Points		breaks = {0};
+	int64		point;
+	int64		start;
+
+	if (!find_point(search, &point))
+		return false;
+
+	/* Successive midnights are in order in every time zone. */
+	if (search->step->zone != NULL && search->step->input_type != DATEOID &&
+		!search->step->is_arithmetic)
+		breaks = find_breaks(search->step, point);
+	if (breaks.count == 0)
+	{
+		toggle_from(set, point);
+		return true;
+	}
+	start = Min(breaks.items[0], point) - MAX_CLOCK_CHANGE;
+	for (size_t i = 0; i < breaks.count; i++)
+	{
+		toggle_from(set, bisect(search, start, breaks.items[i]));
+		start = breaks.items[i];
+		toggle_from(set, start);
+	}
+	toggle_from(set, bisect(search, start, Max(start, point) + MAX_CLOCK_CHANGE));
+	return true;
+}
+
+/*
+ * Returns a bound of the distance between two inputs near a point that a shift puts out of order.
+ */
 static int64
-next_transition(const pg_tz * zone, int64 time, int64 limit)
+find_disorder(Search *search, int64 point)
 {
-	pg_time_t	seconds = bits_floor_div(time, USECS_PER_SEC);
-	pg_time_t	boundary;
-	long		offsets[2];
-	int			is_dst[2];
-	int			found = pg_next_dst_boundary(&seconds, &offsets[0], &is_dst[0], &boundary,
-											 &offsets[1], &is_dst[1], zone);
+	const TimeStep *step = search->step;
+	const Interval *duration;
+	int64		disorder;
+	TimestampTz result;
+	int64		margin;
 
-	if (found < 0 || (found > 0 && boundary <= seconds))
-		elog(ERROR, "could not find the next time zone transition");
-	return found == 0 || boundary > limit / USECS_PER_SEC ? limit :
-		Min(boundary * USECS_PER_SEC, limit);
+	if (step->input_type == DATEOID)
+		return 0;
+	duration = DatumGetIntervalP(search->arguments[1]);
+	disorder = duration->month != 0 ? MONTH_DISORDER : 0;
+	if (step->zone == NULL || (duration->month == 0 && duration->day == 0))
+		return disorder;
+
+	/*
+	 * The months and then the days are added in local time, so the result
+	 * depends on four offsets.  Fields of opposite signs make a detour.
+	 */
+	result = DatumGetTimestampTz(apply_step(search, point));
+	margin = MAX_CLOCK_CHANGE + llabs(duration->time) + abs(duration->day) * USECS_PER_DAY;
+	return disorder + 4 * offset_spread(step->zone, Min(point, result) - margin,
+										Max(point, result) + margin);
+}
+
+/* Prepares to compare the result of a step with values of a type.  Returns false if it cannot. */
+static bool
+set_value_type(Search *search, Oid type_oid)
+{
+	Oid			result_type = search->step->result_type;
+	Oid			family = lookup_type_cache(result_type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+	Oid			compare = get_opfamily_proc(family, result_type, type_oid, BTORDER_PROC);
+
+	if (OidIsValid(compare))
+		fmgr_info(compare, &search->compare);
+	return OidIsValid(compare);
+}
+
+/* Sets *set to the inputs whose results satisfy "result op search->value". */
+static bool
+solve_comparison(Search *search, PredicateOp op, TimeSet *set)
+{
+	if (time_step_is_falling(search->step))
+		op = push_commuted_op(op);
+	*set = make_set(op == PREDICATE_LT || op == PREDICATE_LE || op == PREDICATE_NE);
+	search->is_strict = false;
+	if (op != PREDICATE_GT && op != PREDICATE_LE && !toggle_reaching(search, set))
+		return false;
+	search->is_strict = true;
+	return op == PREDICATE_GE || op == PREDICATE_LT || toggle_reaching(search, set);
+}
+
+/* Replaces a set of results by the set of their inputs. */
+static bool
+undo_step(Search *search, TimeSet *set)
+{
+	TimeSet		inputs = make_set(set->has_past);
+
+	for (size_t i = 0; i < set->points.count; i++)
+	{
+		search->value = time_to_datum(search->step->result_type, set->points.items[i]);
+		if (!toggle_reaching(search, &inputs))
+			return false;
+	}
+	*set = inputs;
+	return true;
+}
+
+/*
+ * Replaces a set of results of an addition or subtraction by one range that has all their inputs.
+ */
+static bool
+undo_shift(Search *search, TimeSet *set)
+{
+	size_t		count = set->points.count;
+	TimeSet		inputs = make_set(set->has_past);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		bool		is_end = has_range(set, i);
+		int64		point;
+
+		if (i != (is_end ? count - 1 : 0))
+			continue;
+		search->value = time_to_datum(search->step->result_type, set->points.items[i]);
+		if (!find_point(search, &point))
+			return false;
+		toggle_from(&inputs, point + (is_end ? 1 : -1) * find_disorder(search, point));
+	}
+	*set = inputs;
+	return true;
+}
+
+/* ---- operands ---- */
+
+static Search *
+make_search(const TimeStep *step)
+{
+	Search	   *search = palloc0(sizeof *search);
+
+	search->step = step;
+	if (OidIsValid(step->function))
+		fmgr_info(step->function, &search->function);
+	return search;
+}
+
+/*
+ * Returns a Search for each step of an operand, outermost first, and finds its column.  If the
+ * operand is a time, the first is for the comparison alone, which may convert it.  Returns NIL if
+ * the comparison is not supported.
+ */
+static List *
+match_steps(const PushScope *scope, const Comparison *comparison, Oid value_type, Operand *column)
+{
+	Node	   *node = comparison->operand;
+	Oid			type_oid = getBaseType(exprType(node));
+	List	   *searches = NIL;
+
+	if (is_time(type_oid))
+	{
+		TimeStep   *step = palloc0(sizeof *step);
+
+		step->input_type = step->result_type = type_oid;
+		if (type_oid == TIMESTAMPOID && value_type == TIMESTAMPTZOID)
+			step->zone = session_timezone;
+		searches = list_make1(make_search(step));
+	}
+	while (!column_operand_match(scope->relation, scope->varno, node, column))
+	{
+		const TimeStep *step = time_step_match(scope, node);
+
+		if (step == NULL || list_length(searches) == MAX_STEPS)
+			return NIL;
+
+		/* PostgreSQL must see each row, since the result could overflow. */
+		if (step->is_arithmetic && (!scope->may_widen || comparison->op == PREDICATE_NE))
+			return NIL;
+		searches = lappend(searches, make_search(step));
+		node = list_nth(step->arguments, step->position);
+	}
+	return searches;
+}
+
+/*
+ * Is the second operand of an addition or subtraction too small to make it overflow in our range?
+ */
+static bool
+is_moderate(Oid type_oid, Datum datum)
+{
+	const Interval *duration;
+
+	if (is_time(type_oid))
+	{
+		int64		day = time_from_datum(type_oid, datum) / units_per_day(type_oid);
+
+		return day > FIRST_DAY && day < LAST_DAY;
+	}
+	if (type_oid == INT4OID)
+		return llabs(DatumGetInt32(datum)) <= MAX_SHIFT_DAYS;
+	duration = DatumGetIntervalP(datum);
+	return llabs(duration->month) <= MAX_SHIFT_DAYS / 31 &&
+		llabs(duration->day) <= MAX_SHIFT_DAYS &&
+		llabs(duration->time / USECS_PER_DAY) <= MAX_SHIFT_DAYS;
+}
+
+/*
+ * Evaluates the other arguments of each step.  Sets *has_null if one is NULL.  The planner must see
+ * them all, even after the first that is not known.
+ */
+static PushResult
+evaluate_arguments(const PushScope *scope, const List *searches, bool *has_null)
+{
+	PushResult	status = PUSH_DONE;
+
+	foreach_ptr(Search, search, searches)
+	{
+		for (int i = 0; i < list_length(search->step->arguments); i++)
+		{
+			Expr	   *literal = list_nth(search->step->arguments, i);
+			NullableDatum argument;
+
+			if (i == search->step->position)
+				continue;
+			if (!push_evaluate(scope, literal, &argument))
+				status = PUSH_LATER;
+			else if (argument.isnull)
+				*has_null = true;
+			else if (search->step->is_arithmetic &&
+					 !is_moderate(getBaseType(exprType((Node *) literal)), argument.value))
+				return PUSH_NO;
+			else
+				search->arguments[i] = argument.value;
+		}
+	}
+	return status;
+}
+
+/* ---- predicates ---- */
+
+/* Returns "column >= point" or "column < point". */
+static Predicate *
+compare_column(const PushScope *scope, PredicateOp op, const Operand *column, int64 point)
+{
+	LakeValue	value = {0};
+
+	if (column->form != STORED_NANOSECONDS)
+		return push_compare_field(scope, op, column->field, column->type_oid,
+								  time_to_datum(column->type_oid, point));
+	if (!pg_mul_s64_overflow(point + USECS_1970_TO_2000, 1000, &value.i))
+		return push_leaf(scope, op, column->field, &value, 1);
+	return push_leaf(scope, (op == PREDICATE_LT) == (point > 0) ? PREDICATE_NOT_NULL :
+					 PREDICATE_FALSE, column->field, NULL, 0);
 }
 
 static Predicate *
-compare_column(const Search *search, PredicateOp op, int64 stored)
+set_predicate(const PushScope *scope, const Operand *column, const TimeSet *set)
 {
-	LakeValue	value = {.i = stored};
-
-	return predicate_leaf(search->arena, op, search->operand->field, &value, 1);
-}
-
-/* Combines two predicates.  left may be NULL, and right is NULL for NOT. */
-static Predicate *
-combine(LakeArena *arena, PredicateOp op, Predicate *left, Predicate *right)
-{
-	Predicate **children = lake_alloc_array(arena, 2, sizeof *children);
-
-	if (left == NULL)
-		return right;
-	children[0] = left;
-	children[1] = right;
-	return predicate_combine(arena, op, children, right == NULL ? 1 : 2);
-}
-
-/* Finds the exact ranges, given one point at which reaches() becomes true. */
-static Predicate *
-search_transitions(Search *search, int64 point)
-{
-	int64		limit = point + MAX_CLOCK_CHANGE;
-	int64		start = point - MAX_CLOCK_CHANGE;
-	int64		open = start;	/* values from here to start all qualify */
+	const Points *points = &set->points;
 	Predicate  *ranges = NULL;
 
-	while (start < limit)
+	if (points->count == 0)
+		return push_leaf(scope, set->has_past ? PREDICATE_NOT_NULL : PREDICATE_FALSE, column->field,
+						 NULL, 0);
+	for (size_t i = 0; i <= points->count; i++)
 	{
-		int64		end = next_transition(search->operand->zone, start, limit);
-		int64		first = bisect(search, start, end);
+		Predicate  *range = NULL;
 
-		if (first > start && open < start)
-			ranges = combine(search->arena, PREDICATE_OR, ranges,
-							 combine(search->arena, PREDICATE_AND,
-									 compare_column(search, PREDICATE_GE, open),
-									 compare_column(search, PREDICATE_LT, start)));
-		if (first > start)
-			open = first;
-		start = end;
+		if (!has_range(set, i))
+			continue;
+		if (i > 0)
+			range = compare_column(scope, PREDICATE_GE, column, points->items[i - 1]);
+		if (i < points->count)
+			range = push_combine(scope, PREDICATE_AND, range,
+								 compare_column(scope, PREDICATE_LT, column, points->items[i]));
+		ranges = push_combine(scope, PREDICATE_OR, ranges, range);
 	}
-	return combine(search->arena, PREDICATE_OR, ranges,
-				   compare_column(search, PREDICATE_GE, open));
+	return ranges;
 }
 
-/* Translates "operand >= value", or ">" if is_strict.  May return NULL. */
+/* Compares a column with an infinity, which is the same in every type.  Otherwise returns NULL. */
 static Predicate *
-search_from(Search *search, bool is_strict)
+compare_infinity(const PushScope *scope, PredicateOp op, const Operand *column, Oid type_oid,
+				 Datum value)
 {
-	int64		day = UNITS_PER_DAY(search->operand->field->type);
-	int64		point;
+	int64		time = time_from_datum(type_oid, value);
 
-	search->is_strict = is_strict;
-	point = bisect(search, FIRST_DAY * day, LAST_DAY * day);
-	if (point == FIRST_DAY * day || point == LAST_DAY * day)
+	if (type_oid == DATEOID ? !DATE_NOT_FINITE(time) : !TIMESTAMP_NOT_FINITE(time))
 		return NULL;
-	if (search->operand->zone != NULL)
-		return search_transitions(search, point);
-	return compare_column(search, PREDICATE_GE, point);
+	return push_compare_field(scope, op, column->field,
+							  column->type_oid == DATEOID ? TIMESTAMPOID : column->type_oid,
+							  TimestampGetDatum(time < 0 ? DT_NOBEGIN : DT_NOEND));
 }
 
-Predicate *
-time_range_predicate(LakeArena *arena, const TimeOperand *operand, PredicateOp op,
-					 Oid type_oid, Datum value)
+/* Returns the predicate for "steps(column) op value", where the first search has the value. */
+static Predicate *
+solve(const PushScope *scope, PredicateOp op, const List *searches, const Operand *column)
 {
-	Oid			family = lookup_type_cache(operand->type_oid, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
-	Oid			compare = get_opfamily_proc(family, operand->type_oid, type_oid, BTORDER_PROC);
-	Search		search = {.arena = arena, .operand = operand, .value = value};
-	Predicate  *from;
-	Predicate  *after;
+	TimeSet		set;
 	ListCell   *cell;
 
-	if (!OidIsValid(compare))
+	if (!solve_comparison(linitial(searches), op, &set))
 		return NULL;
-	fmgr_info(compare, &search.compare);
-	foreach(cell, operand->calls)
-		fmgr_info(((FuncExpr *) lfirst(cell))->funcid, &search.calls[foreach_current_index(cell)]);
-	from = search_from(&search, op == PREDICATE_GT || op == PREDICATE_LE);
-	if (from == NULL || op == PREDICATE_GE || op == PREDICATE_GT)
-		return from;
-	/* NOT is safe, since all leaves are comparisons of the same column. */
-	if (op == PREDICATE_LT || op == PREDICATE_LE)
-		return combine(arena, PREDICATE_NOT, from, NULL);
-	after = search_from(&search, true);
-	if (after == NULL)
-		return NULL;
-	if (op == PREDICATE_EQ)
-		return combine(arena, PREDICATE_AND, from, combine(arena, PREDICATE_NOT, after, NULL));
-	return combine(arena, PREDICATE_OR, combine(arena, PREDICATE_NOT, from, NULL), after);
+	for_each_from(cell, searches, 1)
+	{
+		Search	   *search = lfirst(cell);
+
+		if (!set_value_type(search, search->step->result_type) ||
+			!(search->step->is_arithmetic ? undo_shift(search, &set) : undo_step(search, &set)))
+			return NULL;
+	}
+	return set_predicate(scope, column, &set);
+}
+
+PushResult
+time_range_push(const PushScope *scope, const Comparison *comparison, Predicate **result)
+{
+	Oid			type_oid = getBaseType(exprType((Node *) comparison->literal));
+	Operand		column;
+	List	   *searches = match_steps(scope, comparison, type_oid, &column);
+	bool		has_null = false;
+	NullableDatum literal;
+	PushResult	status;
+
+	if (searches == NIL || !set_value_type(linitial(searches), type_oid))
+		return PUSH_NO;
+	status = evaluate_arguments(scope, searches, &has_null);
+	if (status == PUSH_NO)
+		return PUSH_NO;
+	if (!push_evaluate(scope, comparison->literal, &literal) || status == PUSH_LATER)
+		return PUSH_LATER;
+	if (has_null || literal.isnull)
+	{
+		*result = predicate_constant(scope->arena, false);
+		return PUSH_DONE;
+	}
+	((Search *) linitial(searches))->value = literal.value;
+	*result = solve(scope, comparison->op, searches, &column);
+	if (*result == NULL && is_time(type_oid) && list_length(searches) == 1)
+		*result = compare_infinity(scope, comparison->op, &column, type_oid, literal.value);
+	return *result != NULL ? PUSH_DONE : PUSH_NO;
 }

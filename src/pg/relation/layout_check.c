@@ -25,7 +25,8 @@ check_field(const LakeField *field, Oid type_oid, const char *path, List *key_id
 
 	if (field == NULL)
 		return;
-	if (list_member_int(key_ids, field->id) && typemap_uses_text_form(field->type, base))
+	if (list_member_int(key_ids, field->id) && typemap_uses_text_form(field->type, base) &&
+		!type_is_enum(base))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot use column \"%s\" of type %s as a %s",

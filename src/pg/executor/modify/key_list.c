@@ -130,7 +130,8 @@ static Predicate *
 translate_qual(const LakeScan *scan, Expr *qual)
 {
 	PushScope	scope = {
-		lake_current_arena(), scan->version.relation, scan_varno(scan), pushdown_constant
+		lake_current_arena(), scan->version.relation, scan_varno(scan), pushdown_constant,
+		.may_widen = true
 	};
 	Predicate  *predicate;
 

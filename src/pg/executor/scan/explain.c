@@ -75,13 +75,25 @@ number_params(Node *node, void *arg)
 	return node;
 }
 
-/*
- * Deparses the quals that the planner pushed down: those that fell back to
- * row-by-row evaluation if is_local is set, else the others.  Returns NULL if
- * there are none.
- */
+/* The ways in which a scan uses a qual */
+typedef enum QualUse
+{
+	QUAL_EXACT,
+	QUAL_WIDENED,
+	QUAL_LOCAL					/* has fallen back to row-by-row evaluation */
+} QualUse;
+
+static QualUse
+qual_use(const ScanQual *qual)
+{
+	if (qual->is_widened)
+		return QUAL_WIDENED;
+	return qual->is_local ? QUAL_LOCAL : QUAL_EXACT;
+}
+
+/* Deparses the quals that the scan uses in one way.  Returns NULL if there are none. */
 static const char *
-deparsed_quals(const LakeScan *scan, bool is_local, ExplainState *es)
+deparsed_quals(const LakeScan *scan, QualUse use, ExplainState *es)
 {
 	List	   *clauses = NIL;
 	List	   *context = set_deparse_context_plan(es->deparse_cxt,
@@ -89,7 +101,7 @@ deparsed_quals(const LakeScan *scan, bool is_local, ExplainState *es)
 
 	for (int i = 0; i < scan->qual_count; i++)
 	{
-		if (scan->quals[i].is_local == is_local)
+		if (qual_use(&scan->quals[i]) == use)
 			clauses = lappend(clauses, scan->quals[i].clause);
 	}
 	if (clauses == NIL)
@@ -121,19 +133,21 @@ declared_schema(const LakeRelation *relation)
 }
 
 /*
- * Returns the text of the predicate, or NULL if there is none.  If its values
- * are unknown or vary between rescans, returns the original quals instead.  So
+ * Returns the text of the predicate for the exact or the widened quals, or NULL if there is none.
+ * If its values are unknown or vary between rescans, returns the original quals instead.  So
  * it does with a join's keys, which the user might not be allowed to read.
  */
 static const char *
-pushed_filter(const LakeScan *scan, ExplainState *es)
+filter_text(const LakeScan *scan, QualUse use, ExplainState *es)
 {
+	const Predicate *predicate = use == QUAL_WIDENED ? scan->binding.widened : scan->binding.exact;
+
 	if (scan->version.relation == NULL || scan->binding.has_unknown ||
 		scan->value_params != NULL || scan->runtime_quals != NIL || scan->key_filter != NULL)
-		return deparsed_quals(scan, false, es);
-	if (scan->binding.predicate == NULL)
+		return deparsed_quals(scan, use, es);
+	if (predicate == NULL)
 		return NULL;
-	return predicate_text(lake_arena_of(CurrentMemoryContext), scan->binding.predicate,
+	return predicate_text(lake_arena_of(CurrentMemoryContext), predicate,
 						  declared_schema(scan->version.relation));
 }
 
@@ -347,10 +361,13 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	explain_version(scan, es);
 	if (scan->returns_aggregates)
 		explain_aggregates(scan, es);
-	filter = pushed_filter(scan, es);
+	filter = filter_text(scan, QUAL_EXACT, es);
 	if (filter != NULL)
 		ExplainPropertyText("Pushed Filter", filter, es);
-	filter = deparsed_quals(scan, true, es);
+	filter = filter_text(scan, QUAL_WIDENED, es);
+	if (filter != NULL)
+		ExplainPropertyText("Widened Filter", filter, es);
+	filter = deparsed_quals(scan, QUAL_LOCAL, es);
 	if (filter != NULL)
 		ExplainPropertyText("Local Filter", filter, es);
 	explain_top_n(scan, es);

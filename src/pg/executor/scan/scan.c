@@ -490,7 +490,11 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 
 		if (scan_has_members(scan))
 			clause = scan_table_expression(scan, clause);
-		scan->quals[scan->qual_count++].clause = clause;
+		scan->quals[scan->qual_count++] = (ScanQual)
+		{
+			.clause = clause,
+				.is_widened = plan_private_is_widened(plan, foreach_current_index(cell))
+		};
 		scan_collect_parameters((Node *) clause, &scan->value_params);
 	}
 	scan_filter_begin(scan);

@@ -16,6 +16,9 @@
  *
  * 4. The executor does not recheck a pushed-down qual.  One that can no longer be
  * translated exactly is therefore evaluated here, row by row.
+ *
+ * 5. A widened qual is also a plan qual.  So whatever takes a match for granted, such as a DELETE
+ * of whole files or a top-N threshold, is already ruled out or waits for that qual.
  */
 #include "postgres.h"
 
@@ -204,7 +207,8 @@ scan_collect_parameters(Node *node, void *arg)
 
 /* Translates a qual with its current values, allocating in arena. */
 static PushResult
-translate_qual(LakeScan *scan, LakeArena *arena, Expr *clause, Predicate **predicate)
+translate_qual(LakeScan *scan, LakeArena *arena, Expr *clause, bool may_widen,
+			   Predicate **predicate)
 {
 	PushScope	scope = {
 		.arena = arena,
@@ -215,6 +219,7 @@ translate_qual(LakeScan *scan, LakeArena *arena, Expr *clause, Predicate **predi
 		.value = scan_value,
 		.value_arg = scan,
 		.guarded_value = scan_guarded_value,
+		.may_widen = may_widen,
 	};
 
 	return pushdown_qual(&scope, clause, predicate);
@@ -254,7 +259,7 @@ translate_runtime_quals(LakeScan *scan, bool wants_lists, Predicate **predicates
 	foreach(cell, scan->runtime_quals)
 	{
 		if (IsA(lfirst(cell), ScalarArrayOpExpr) == wants_lists &&
-			translate_qual(scan, lake_arena_of(scan->binding.context), lfirst(cell),
+			translate_qual(scan, lake_arena_of(scan->binding.context), lfirst(cell), true,
 						   &predicates[count]) == PUSH_DONE)
 			count++;
 	}
@@ -262,52 +267,75 @@ translate_runtime_quals(LakeScan *scan, bool wants_lists, Predicate **predicates
 }
 
 /*
- * Builds the predicate for the current parameter values.  A qual falls back
- * to row-by-row evaluation if a value fails or cannot be converted exactly, or if a
- * column's type has changed since planning.  An omitted qual counts as such,
- * so that its columns are read.
+ * Translates the widened quals, or the others, and returns the number of predicates.  An exact qual
+ * falls back to row-by-row evaluation if a value fails or cannot be converted exactly, or if a
+ * column's type has changed since planning.  An omitted qual counts as such, so that its columns
+ * are read.
  */
-static void
-bind_quals(LakeScan *scan)
+static int
+translate_plan_quals(LakeScan *scan, bool wants_widened, Predicate **predicates)
 {
 	LakeArena  *arena = lake_arena_of(scan->binding.context);
-	Predicate **children;
 	int			count = 0;
-	int			ranges;
 
-	scan->binding.has_unknown = false;
-	scan->binding.has_local = false;
-	children = lake_alloc_array(arena, scan->qual_count + list_length(scan->runtime_quals) + 2,
-								sizeof *children);
-	for (int i = 0; i < scan->qual_count; i++)
+	for (ScanQual *qual = scan->quals; qual < scan->quals + scan->qual_count; qual++)
 	{
-		ScanQual   *qual = &scan->quals[i];
-		PushResult	result = scan->omits_varying && qual->is_varying ? PUSH_NO :
-			translate_qual(scan, arena, qual->clause, &children[count]);
+		PushResult	result = PUSH_NO;
 
+		if (qual->is_widened != wants_widened)
+			continue;
+		if (!scan->omits_varying || !qual->is_varying)
+			result = translate_qual(scan, arena, qual->clause, wants_widened, &predicates[count]);
 		qual->is_local = false;
 		if (result == PUSH_DONE)
 			count++;
 		else if (result == PUSH_LATER && scan->explain_only)
 			scan->binding.has_unknown = true;
-		else
+		else if (!qual->is_widened)
 			make_local(scan, qual);
 	}
+	return count;
+}
+
+/* Builds the predicates for the current parameter values. */
+static void
+bind_quals(LakeScan *scan)
+{
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
+	ScanBinding *binding = &scan->binding;
+	Predicate **children;
+	int			count;
+	int			added;
+
+	binding->has_unknown = false;
+	binding->has_local = false;
+	children = lake_alloc_array(arena, scan->qual_count + list_length(scan->runtime_quals) + 2,
+								sizeof *children);
+	count = translate_plan_quals(scan, false, children);
+
 	/* A parameterized scan would process the long lists again for each row. */
 	if (scan->key_filter != NULL && !scan->read_recorded)
 		children[count++] = scan->key_filter;
 	if (scan->restriction != NULL)
 		children[count++] = scan->restriction;
 
+	count += translate_runtime_quals(scan, true, children + count);
+	binding->predicate = binding->exact = conjunction(arena, children, count);
+
+	added = translate_plan_quals(scan, true, children + count);
+	binding->widened = added == 0 ? NULL : conjunction(arena, children + count, added);
+	count += added;
+	if (added > 0)
+		binding->predicate = conjunction(arena, children, count);
+	binding->row_predicate = binding->predicate;
+
 	/*
 	 * The range of a join's keys only prunes.  The join has a better test for
 	 * rows.
 	 */
-	count += translate_runtime_quals(scan, true, children + count);
-	scan->binding.predicate = scan->binding.row_predicate = conjunction(arena, children, count);
-	ranges = translate_runtime_quals(scan, false, children + count);
-	if (ranges > 0)
-		scan->binding.predicate = conjunction(arena, children, count + ranges);
+	added = translate_runtime_quals(scan, false, children + count);
+	if (added > 0)
+		binding->predicate = conjunction(arena, children, count + added);
 }
 
 /* Returns the attributes needed by the plan and by any fallback quals. */
@@ -350,11 +378,8 @@ converter(LakeScan *scan, const LakeColumn *column)
 										 column->type_oid, column->typmod,
 										 column->name);
 
-		/* Earlier versions may be older than the key. */
-		if (relation->branch != NULL &&
-			scan->changes == NULL && primary_key_is_enforced(relation) &&
-			text_form_has_spellings(column->field->type, column->type_oid) &&
-			primary_key_has_column(relation, column))
+		if (text_form_has_spellings(column->field->type, column->type_oid) &&
+			primary_key_is_canonical(relation, column))
 			text_form_require_canonical(*entry);
 	}
 	if (strings_equal(scan->node->ss.ps.state->es_sourceText, VALIDATION_QUERY_TEXT))
@@ -502,10 +527,11 @@ scan_translate_quals(LakeScan *scan, MemoryContext context, bool varying,
 
 		if (qual->is_varying != varying)
 			continue;
-		if (translate_qual(scan, arena, qual->clause, &children[count]) == PUSH_DONE &&
+		if (translate_qual(scan, arena, qual->clause, qual->is_widened,
+						   &children[count]) == PUSH_DONE &&
 			(fields == NULL || tests_only(children[count], fields)))
 			count++;
-		else if (fields != NULL && !qual->is_local)
+		else if (fields != NULL && !qual->is_local && !qual->is_widened)
 		{
 			make_local(scan, qual);
 			scan_rebind_columns(scan);
@@ -745,23 +771,28 @@ awaited_parameters(const LakeScan *scan)
 static const Predicate *
 startup_filter(LakeScan *scan, bool *is_complete)
 {
-	List	   *clauses = ((ForeignScan *) scan->node->ss.ps.plan)->fdw_exprs;
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	List	   *clauses = plan->fdw_exprs;
 	Predicate **terms = palloc((list_length(clauses) + 1) * sizeof *terms);
 	int			count = 0;
 	ListCell   *cell;
 
+	*is_complete = true;
 	foreach(cell, clauses)
 	{
 		Expr	   *clause = scan_has_members(scan) ? scan_table_expression(scan, lfirst(cell)) :
 			lfirst(cell);
+		bool		is_widened = plan_private_is_widened(plan, foreach_current_index(cell));
 		Bitmapset  *parameters = NULL;
 
 		(void) scan_collect_parameters((Node *) clause, &parameters);
 		if (bms_is_subset(parameters, awaited_parameters(scan)) &&
-			translate_qual(scan, lake_current_arena(), clause, &terms[count]) == PUSH_DONE)
+			translate_qual(scan, lake_current_arena(), clause, is_widened,
+						   &terms[count]) == PUSH_DONE)
 			count++;
+		else if (!is_widened)
+			*is_complete = false;
 	}
-	*is_complete = count == list_length(clauses);
 	return conjunction(lake_current_arena(), terms, count);
 }
 

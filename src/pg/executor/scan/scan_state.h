@@ -24,6 +24,8 @@ typedef struct ScanQual
 {
 	Expr	   *clause;
 	ExprState  *local;			/* row-by-row fallback; created on first use */
+	bool		is_widened;		/* does a plan qual check it?  Then it is
+								 * never local. */
 	bool		is_local;		/* is the fallback currently in use? */
 	bool		is_varying;		/* has a rescan changed one of its parameters? */
 } ScanQual;
@@ -104,6 +106,8 @@ typedef struct ScanBinding
 	bool		has_local;		/* some ScanQual has is_local set */
 	const Predicate *predicate; /* normalized; NULL accepts all rows */
 	const Predicate *row_predicate; /* the part that rows are tested against */
+	const Predicate *exact;		/* that part without the widened quals */
+	const Predicate *widened;	/* the rest of it */
 	const ScanPlan *plan;		/* committed files to read, or NULL */
 	struct PendingScan *pending;	/* see pending_scan_bind() */
 	TaskReader *reader;			/* created on first use */

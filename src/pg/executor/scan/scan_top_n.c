@@ -13,6 +13,8 @@
  */
 #include "postgres.h"
 
+#include "utils/lsyscache.h"
+
 #include "data/read/task_reader.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/executor/scan/scan_top_n.h"
@@ -170,7 +172,7 @@ scan_top_n_follow_cutoff(LakeScan *scan)
 	value.is_null = top->cutoff->is_null;
 	if (value.is_null ||
 		value_from_datum(lake_arena_of(scan->cursor.context),
-						 top_n_order(top->read.threshold)->type, top->cutoff->type,
+						 top_n_order(top->read.threshold)->type, getBaseType(top->cutoff->type),
 						 top->cutoff->value, &value) == VALUE_EXACT)
 		top_n_add(top->read.threshold, &value);
 }

@@ -1,0 +1,155 @@
+-- Conditions across time types, and those that only skip data: arithmetic, rounding and char(n)
+\getenv work LAKE_WORK
+\set here :work '/widened'
+CREATE SERVER widened FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'widened');
+CREATE SCHEMA widened;
+SET search_path = widened;
+SET lakefdw.default_server = widened;
+SET client_min_messages = warning;
+SET TimeZone = 'Europe/Berlin';
+SET DateStyle = ISO;
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/twins.psql
+CREATE FUNCTION show(qual text) RETURNS text RETURN qual || ' => ' ||
+  compare('SELECT count(*), sum(id) FROM @ WHERE ' || qual, '{Pushed Filter,Widened Filter}');
+
+-- Counts the conditions by their translation, and lists those with another answer than the heap's.
+-- The scan tests each row against its predicate, so a predicate that is too narrow loses rows.
+CREATE FUNCTION check_all(conditions text[], OUT exact int, OUT widened int, OUT other int, OUT wrong text)
+LANGUAGE sql AS $$
+  SELECT count(*) FILTER (WHERE plan ~ 'Pushed'), count(*) FILTER (WHERE plan ~ 'Widened'),
+    count(*) FILTER (WHERE plan IS NULL),
+    min(condition) FILTER (WHERE answer(query, 'lake') <> answer(query, 'heap') OR answer(query, 'heap') !~ '^\(')
+  FROM unnest(conditions) condition, concat('SELECT count(*), sum(id) FROM @ WHERE ', condition) query,
+    properties(query, '{Pushed Filter,Widened Filter}') plan
+$$;
+
+-- ---- times ----
+
+CREATE TABLE moments (zone text, at timestamptz);
+INSERT INTO moments VALUES
+  ('Europe/Berlin', '2025-03-30 01:00Z'), ('Europe/Berlin', '2025-10-26 01:00Z'),
+  ('America/St_Johns', '2006-10-29 02:31Z'),     -- 00:01 became 23:01
+  ('America/Sao_Paulo', '2017-10-15 03:00Z'),    -- no midnight
+  ('Pacific/Apia', '2011-12-30 10:00Z'),         -- a day was skipped
+  ('America/Juneau', '1867-10-19 00:31:13Z'),    -- a day was repeated
+  ('UTC', '2025-02-28 12:00Z');                  -- a month after four different days
+CREATE TABLE heap (id int, d date, ts timestamp, tz timestamptz);
+INSERT INTO heap SELECT row_number() OVER (), local, local, t
+FROM moments, unnest('{0, 1 day, 1 mon}'::interval[]) earlier, generate_series(-30, 30) g,
+  LATERAL (SELECT (g * abs(g) + g) * interval '5 min') s (distance),
+  LATERAL (SELECT at - earlier + distance, (at AT TIME ZONE zone) - earlier + distance) v (t, local);
+INSERT INTO heap VALUES (0, NULL, NULL, NULL), (-1, 'infinity', 'infinity', 'infinity'),
+  (-2, '-infinity', '-infinity', '-infinity');
+CREATE TABLE lake (LIKE heap) USING iceberg WITH (partition_by = 'year(ts)');
+INSERT INTO lake TABLE heap;
+
+SELECT show(q) FROM unnest(ARRAY[
+  $$tz >= date '2025-03-30'$$, $$d < timestamptz '2025-03-30 00:00:01'$$,
+  $$ts >= timestamptz '2025-03-30 03:15'$$, $$ts = timestamptz '2025-03-30 03:30'$$,
+  $$ts = timestamptz '2025-10-26 00:30Z'$$, $$tz = date 'infinity'$$, $$ts > timestamptz '-infinity'$$,
+  $$d IN (timestamptz 'infinity', timestamptz '2025-03-30')$$, $$tz < date '200000-01-01'$$,
+  $$(ts AT TIME ZONE 'UTC' AT TIME ZONE 'Asia/Tokyo')::date = '2025-03-30'$$,
+  $$tz + interval '2 hours' > '2025-03-30'$$, $$tz + interval '1 day' > '2025-03-30'$$,
+  $$ts + interval '1 month' = '2025-02-28 12:00'$$, $$d - 7 = '2025-03-23'$$, $$7 + d <> '2025-03-23'$$,
+  $$(tz - interval '4 hours')::date = '2025-07-01'$$, $$d + NULL::int > '2025-03-23'$$,
+  $$id > 0 AND timestamptz '2025-03-31' - tz < '1 day'$$, $$id > 0 AND d - date '2025-03-31' <= -2$$,
+  $$ts + interval '1000 years' > '3025-03-30'$$, $$ts + id * interval '1 day' > '2025-03-30'$$]) q;
+
+CREATE FUNCTION check_moment(zone text, at timestamptz) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+  PERFORM set_config('TimeZone', zone, true);
+  RETURN check_all(array_agg(format('%s %s %s', operand, (ARRAY['=', '<', '<=', '>', '>=', '<>'])[1 + n % 6], literal)))
+  FROM (SELECT operand, literal, row_number() OVER (ORDER BY md5(operand || literal)) AS n
+    FROM unnest(ARRAY['d', 'ts', 'tz', 'tz::timestamp', 'date_trunc(''hour'', ts)', 'ts::timestamptz::date',
+        'tz + interval ''1 day''', 'ts + interval ''1 day''', 'tz + interval ''1 mon''',
+        'ts + interval ''1 mon''', 'tz - interval ''-1 mon 1 day''', 'd + interval ''1 mon''',
+        'date_trunc(''hour'', tz) + interval ''1 day''', '(tz + interval ''1 day'')::date']) operand,
+      unnest('{-70 min, -10 min, 0, 30 min, 60 min}'::interval[]) distance,
+      unnest(ARRAY[format('timestamptz %L', at + distance),
+        format('timestamp %L', (at - interval '1 s')::timestamp + interval '1 s' + distance)]) literal) c;
+END $$;
+SELECT zone, check_moment(zone, at) FROM moments;
+
+-- ---- numbers ----
+
+DROP TABLE heap, lake;
+CREATE TABLE heap (id int, s smallint, l bigint, n numeric(38,10), f real, d float8);
+INSERT INTO heap SELECT g + 100, g, 2::numeric ^ 53 + g, g / 10.0, 16777216 + g, g / 10.0 FROM generate_series(-20, 20) g;
+INSERT INTO heap (id, f, d) VALUES (1, 'NaN', 'NaN'), (2, 'Infinity', '-Infinity'), (3, 1e-40, 1e-300), (4, NULL, NULL);
+CREATE TABLE lake (LIKE heap) USING iceberg;
+INSERT INTO lake TABLE heap;
+SELECT show(q) FROM unnest(ARRAY['s + 5 > 20', '5 - s = 20', 's + 0 > 10', 's - 5 <> 0', 's + id > 110',
+  'n = 0.3::float8', 'l > 9007199254740993::float8', 'd - 0.1 >= 1', '1 - d > 0', $$n + 'NaN' > 1$$,
+  's + (SELECT NULL::int) > 1', '(s = 1 AND abs(id) = 101) OR s = 2', 's = 1 OR abs(id) = 102',
+  'NOT (s > 1 OR abs(id) = 101) OR s = 5', 'NOT (s > 1 AND abs(id) = 102)']) q;
+SELECT check_all(array_agg(format('%s %s %s', operand, op, literal)))
+FROM unnest('{=, <, <=, >, >=}'::text[]) op, (VALUES
+  ('{s + 1, 3 - s, s + 0.5 - 2, s::real + 1, s + 1e17::float8 - 1e17::float8}'::text[], '{0, 16, 2.5}'::text[]),
+  ('{l::float8, l::real, l - 1, l + 0.5}', '{9007199254740992, 9007199254740995::float8}'),
+  ('{n::float8, n::real, n + 0.1::float8, 1 - n}', '{0.3, 0.3::real, 0.30000000000000004::float8}'),
+  ('{f + 1::real, f::numeric, f - 1}', '{16777200, 16777216, 16777220}'),
+  ('{d + 0.1, d + 1e16, d::numeric}', '{0.3, 0, 1e16}')) v (operands, literals),
+  unnest(operands) operand, unnest(literals) literal;
+
+-- ---- strings that another engine has padded ----
+
+DROP TABLE heap, lake;
+CREATE TABLE stored (id int, c text) USING iceberg WITH (partition_by = 'truncate(2, c)');
+CREATE TABLE strings AS
+SELECT unnest(ARRAY['', 'a', E'a\t', E'a\tb', 'a b', 'a!', 'a%', 'ab', 'b', 'é']) AS string;
+INSERT INTO stored SELECT row_number() OVER (), string || repeat(' ', spaces)
+FROM strings, unnest('{0, 1, 9}'::int[]) spaces;
+CREATE FOREIGN TABLE lake (id int, c char(4) COLLATE "C") SERVER widened OPTIONS ("table" 'stored');
+CREATE TABLE heap AS TABLE lake;
+SELECT show(q) FROM unnest(ARRAY[$$c = 'a  '$$, $$c IN ('a', 'b')$$, $$c <> 'a'$$, $$c LIKE 'ab %'$$,
+  $$c LIKE '%b  '$$, $$c = 'a '::text$$, $$c IS NULL$$,
+  $$c = ANY (array_fill('ab'::bpchar, '{200}') || 'a'::bpchar)$$]) q;
+SELECT check_all(array_agg(format('%s %s %L', operand, op, string || suffix)))
+FROM unnest('{c, c::text}'::text[]) operand, unnest('{=, <, <=, >, >=, LIKE}'::text[]) op, strings,
+  unnest('{"", " ", "%"}'::text[]) suffix;
+
+-- A key is stored without padding, so its conditions are exact.
+CREATE TABLE keyed (c char(4) PRIMARY KEY) USING iceberg;
+INSERT INTO keyed VALUES ('a '), ('ab');
+SELECT q, compare('SELECT count(*) FROM keyed WHERE ' || q, '{Pushed Filter,Widened Filter}')
+FROM unnest(ARRAY[$$c = 'a  '$$, $$c <> 'a'$$, $$c LIKE 'a'$$, $$c LIKE 'a   '$$]) q;
+
+-- ---- enums ----
+
+DROP FOREIGN TABLE lake;
+DROP TABLE heap;
+CREATE TYPE state AS ENUM ('new', 'open', 'closed');
+CREATE TABLE heap (id int, state state, at timestamp(3), code char(2));
+CREATE TABLE lake (LIKE heap) USING iceberg WITH (partition_by = 'state, month(at)', sort_by = 'state');
+ALTER TYPE state ADD VALUE 'waiting' BEFORE 'open';
+INSERT INTO heap SELECT g, (enum_range(NULL::state))[1 + g % 5], date '2025-01-27' + g / 4 * interval '11 hours', g % 3
+FROM generate_series(1, 200) g;
+INSERT INTO lake TABLE heap;
+SELECT show(q) FROM unnest(ARRAY[$$state = 'open'$$, $$state NOT IN ('new', 'open')$$, $$state < 'open'$$,
+  $$NOT state <= 'open'$$, $$state > 'closed'$$, $$state::text LIKE '%n'$$, $$state::text COLLATE "C" < 'open'$$]) q;
+SELECT compare(q) FROM unnest(ARRAY['SELECT min(state), max(state) FROM @', 'SELECT state FROM @ ORDER BY 1 LIMIT 1',
+  'SELECT count(*) FROM @ JOIN (SELECT DISTINCT state FROM heap WHERE id % 5 IN (1, 3)) s USING (state)']) q;
+
+-- ---- nothing takes a match for granted ----
+
+-- The widened conditions accept all rows of January's files.
+SELECT compare(q) FROM unnest(ARRAY[
+  $$SELECT count(*), max(at) FROM @ WHERE at + interval '1 mon' < '2025-02-28 12:00'$$,
+  $$SELECT id FROM @ WHERE at + interval '1 mon' < '2025-02-28 06:00' ORDER BY at DESC, id LIMIT 3$$,
+  $$SELECT id FROM @ WHERE id + 1 < 20 ORDER BY id DESC LIMIT 1$$]) q;
+CALL on_both($$DELETE FROM @ WHERE at + interval '1 mon' < '2025-02-28 12:00'$$);
+CALL on_both($$UPDATE @ SET id = -id WHERE id - 1 > 190 AND code = '1'$$);
+CALL on_both($$DELETE FROM @ WHERE state > 'open' AND at >= timestamptz '2025-02-01'$$);
+SELECT compare('SELECT count(*), sum(id) FROM @');
+SELECT FROM lake.rewrite_data_files('lake', "where" => 'id + 1 > 5');
+
+-- The original condition still raises its error in a row that is read.
+SELECT compare('SELECT count(*) FROM @ WHERE id + 2147483600 > 0');
+
+SET client_min_messages = error;
+DROP SCHEMA widened CASCADE;
+DROP SERVER widened CASCADE;

@@ -1,0 +1,20 @@
+/*
+ * Translation of a comparison with a literal, or with the elements of an array.
+ */
+#ifndef LAKE_COMPARISON_H
+#define LAKE_COMPARISON_H
+
+#include "pg/pushdown/push_scope.h"
+
+/* Translates a comparison as pushdown_qual() translates a qual. */
+extern PushResult comparison_push(const PushScope *scope, const Comparison *comparison,
+								  Predicate **result);
+
+/*
+ * Likewise if the literal is an array, and the comparison must hold for any of its elements, or
+ * else for all.  With an empty array, those are false and true even if the operand is NULL.
+ */
+extern PushResult comparison_push_array(const PushScope *scope, const Comparison *comparison,
+										bool is_any, Predicate **result);
+
+#endif							/* LAKE_COMPARISON_H */
