@@ -77,6 +77,12 @@ SELECT check_value('EXISTS (SELECT 1 / d FROM @ i WHERE i.k = o.k GROUP BY 1)');
 SELECT check_value(format('EXISTS (SELECT FROM @ i WHERE %s = o.id AND 9 / i.id > 0)', key)) FROM unnest(ARRAY['i.id / 2', 'i.id']) key;
 SELECT check_value('EXISTS (SELECT FROM (SELECT id / 2 AS id FROM @) i WHERE i.id = o.id AND 9 / (i.id + 1) > 0)');
 
+-- A reference that is folded away has no parameter, even if another subquery uses its column.
+SELECT check_value(format('(SELECT sum(n) FROM (%s UNION ALL %s) arms)', VARIADIC arms))
+FROM format('SELECT count(*) AS n FROM @ WHERE k = o.k AND (true OR s = o.s)') folded,
+     format('SELECT count(*) AS n FROM @ WHERE s = o.s') other,
+     LATERAL (VALUES (ARRAY[folded, other]), (ARRAY[other, folded])) v (arms);
+
 -- Django groups by the key, so that no match gives NULL.  The first three become joins.
 SELECT check_query(format('SELECT id, (%s) AS v FROM o ORDER BY id', query)), query FROM unnest(ARRAY[
     'SELECT count(*) FROM @ WHERE k = o.k GROUP BY k',

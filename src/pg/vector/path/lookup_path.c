@@ -34,7 +34,11 @@ create_lookup_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *t
 
 static const CustomPathMethods lookup_methods = {LOOKUP_NAME, create_lookup_plan};
 
-/* Returns the Param that the planner has made of a subquery's outer reference, or NULL. */
+/*
+ * Returns the Param that the planner has made of a subquery's outer reference, or NULL if the
+ * subquery's plan may use none.  If constant folding has removed the reference, a Param that exists
+ * can be one that a later subquery has requested.
+ */
 static Param *
 find_parameter(const RelOptInfo *rel, Node *reference)
 {
@@ -49,7 +53,8 @@ find_parameter(const RelOptInfo *rel, Node *reference)
 	items = levels == 1 ? rel->subplan_params : owner->plan_params;
 	foreach_ptr(const PlannerParamItem, item, items)
 	{
-		if (equal(item->item, reference))
+		if (equal(item->item, reference) &&
+			bms_is_member(item->paramId, rel->subroot->outer_params))
 			return subplan_cache_parameter(item);
 	}
 	return NULL;
