@@ -124,6 +124,25 @@ SELECT check_query(replace(query, '$', :'latest')), query FROM unnest(ARRAY[
     'SELECT $ AS v, s, count(DISTINCT d) FROM @ o WHERE id < 90 GROUP BY CUBE (1, 2) ORDER BY 1, 2, 3',
     'SELECT $ AS v FROM o WHERE id = 7']) query;
 
+-- A subquery is prefetched only if all of its guards can be applied.
+CREATE TYPE size AS ENUM ('small', 'large');
+CREATE TABLE sized AS SELECT id, k, CASE WHEN id <= 5 THEN 'small' ELSE 'large' END::size AS size FROM o;
+ANALYZE sized;
+CREATE FUNCTION is_small(id int) RETURNS bool STABLE LANGUAGE plpgsql AS 'BEGIN RETURN id <= 5; END';
+SELECT check_query(replace(query, '$', :'latest')), query FROM unnest(ARRAY[
+    'SELECT CASE WHEN size = ''small'' THEN $ END AS v FROM sized o',
+    'SELECT CASE WHEN size IN (''small'', NULL) THEN $ END AS v FROM sized o',
+    'SELECT CASE id / 6 WHEN 0 THEN $ END AS v FROM o',
+    'SELECT CASE least(id, 6) WHEN 6 THEN 0 ELSE $ END AS v FROM o',
+    'SELECT CASE WHEN is_small(id) THEN $ END AS v FROM o',
+    'SELECT id > (SELECT 5) OR $ > 0 AS v FROM o',
+    'SELECT sum(CASE WHEN x.n <= 5 THEN $ END) FROM o LEFT JOIN LATERAL (SELECT o.id AS n OFFSET 0) x ON true',
+    -- The guard fails for a row that is never reached.
+    'SELECT * FROM (SELECT CASE WHEN id + 0 / (20 - id) <= 9 THEN $ END AS v FROM o OFFSET 0) s WHERE v > 0 LIMIT 3',
+    -- A copy that lacks a guard uses the results of an earlier one, or else keeps later ones from having any.
+    'SELECT id FROM o WHERE $ IS NULL OR $ > 100',
+    'SELECT $ AS v FROM o WHERE NOT is_small(id) OR $ > 0']) query;
+
 -- The names and the hidden columns are those of the outermost query.
 SELECT id AS a, v AS b FROM (SELECT id, (SELECT max(i.id) FROM lake i WHERE i.id < o.id) AS v FROM o ORDER BY id LIMIT 3) s \g (tuples_only=off)
 SELECT v FROM ((SELECT (SELECT max(i.id) FROM lake i WHERE i.id < o.id) AS v, id FROM o ORDER BY id LIMIT 3)

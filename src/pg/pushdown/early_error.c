@@ -10,9 +10,11 @@
 #include "catalog/pg_proc.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
 #include "pg/pushdown/early_error.h"
+#include "pg/util/compat.h"
 #include "pg/util/try.h"
 
 static bool
@@ -21,11 +23,30 @@ is_other_function(Oid function, void *arg)
 	return function >= FirstNormalObjectId || func_parallel(function) != PROPARALLEL_SAFE;
 }
 
+/* Does an expression only test whether columns or constants of an enum are equal? */
+static bool
+compares_enums(const Node *node)
+{
+	const OpExpr *test = (const OpExpr *) node;
+	const ScalarArrayOpExpr *list = (const ScalarArrayOpExpr *) node;
+	Oid			function;
+
+	if (!IsA(node, OpExpr) && !IsA(node, ScalarArrayOpExpr))
+		return false;
+	function = IsA(node, OpExpr) ? test->opfuncid : list->opfuncid;
+	foreach_ptr(const Node, operand, IsA(node, OpExpr) ? test->args : list->args)
+	{
+		if (!IsA(operand, Var) && !IsA(operand, Const))
+			return false;
+	}
+	return function == F_ENUM_EQ || function == F_ENUM_NE;
+}
+
 /* The input function of a domain runs its constraints. */
 static bool
 find_other_code(Node *node, void *arg)
 {
-	if (node == NULL)
+	if (node == NULL || compares_enums(node))
 		return false;
 	return (!IsA(node, List) && exprType(node) >= FirstNormalObjectId) ||
 		check_functions_in_node(node, is_other_function, arg) ||

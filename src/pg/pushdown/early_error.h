@@ -6,7 +6,10 @@
 
 #include "nodes/nodes.h"
 
-/* Does an expression use only built-in types, and built-in functions that run no query? */
+/*
+ * Does an expression use only built-in types, and built-in functions that run no query?  It may
+ * also test enums for equality.
+ */
 extern bool early_is_builtin(Node *expr);
 
 /* Can an expression's errors be caught?  In parallel mode, it must be built in. */

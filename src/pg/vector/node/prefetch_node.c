@@ -80,14 +80,11 @@ collect_keys(VectorPrefetch *self, const Subquery *subquery, const WordColumn *c
 	count = vector_expr_filter(subquery->guards, &source.source, rows, count, &attempt);
 
 	/*
-	 * If a guard fails, the ordinary evaluation raises the error when it is
-	 * due.
+	 * If a guard fails, it is unknown which rows need the subquery.  The
+	 * ordinary evaluation raises the error when it is due.
 	 */
 	if (attempt.is_abandoned)
-	{
-		count = self->reader.count;
-		memcpy(rows, word_all_rows(), count * sizeof *rows);
-	}
+		return 0;
 	foreach_int(column, subquery->key_columns)
 		key[foreach_current_index(column)] = word_select(arena, &columns[column], rows, count);
 	return subquery_results_add_keys(subquery->results, key, count);

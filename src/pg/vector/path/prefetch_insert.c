@@ -5,8 +5,9 @@
  * the node's filter or output, a prefetch node takes these over.  Otherwise, as for a LATERAL
  * subquery or an aggregate's argument, it is put on top of the input that supplies the key.
  *
- * A lookup goes by the value of its key.  So a prefetch node in a poor place, or one that collects
- * too many or too few keys, only costs time.
+ * A lookup goes by the value of its key, so collecting too few keys only costs time.  But a
+ * subquery may take unbounded time and space for a row that a CASE or the like excludes.  It is
+ * therefore prefetched only if all of its guards can be applied to the keys.
  */
 #include "postgres.h"
 
@@ -34,6 +35,7 @@ typedef struct Insertion
 {
 	PlannedStmt *statement;
 	Cost		parallel_cost;	/* of all Gather nodes */
+	List	   *declined;		/* the lookups that get no prefetch node */
 	bool		has_inserted;
 } Insertion;
 
@@ -138,6 +140,12 @@ call_cost(const PrefetchRequest *request)
 	return request->lookup->scan.plan.total_cost;
 }
 
+static List *
+lookup_queries(const CustomScan *lookup)
+{
+	return list_nth(lookup->custom_private, LOOKUP_PRIVATE_QUERIES);
+}
+
 /* Returns the results parameter of a prefetch node in the plan that has these queries, or NULL. */
 static Node *
 find_results(Plan *plan, const List *queries)
@@ -167,7 +175,7 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 	ListCell   *subqueries = list_nth_cell(prefetch->custom_private, PREFETCH_PRIVATE_SUBQUERIES);
 	ListCell   *guards = list_nth_cell(prefetch->custom_exprs, VECTOR_EXPRS_OTHERS);
 	ListCell   *results = list_nth_cell(request->lookup->custom_private, LOOKUP_PRIVATE_RESULTS);
-	List	   *queries = list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_QUERIES);
+	List	   *queries = lookup_queries(request->lookup);
 	Node	   *own = list_nth(request->lookup->custom_private, LOOKUP_PRIVATE_OWN_RESULTS);
 	Node	   *shared = find_results(&prefetch->scan.plan, queries);
 	List	   *columns = NIL;
@@ -192,6 +200,43 @@ add_request(CustomScan *prefetch, const PrefetchRequest *request)
 					  makeFloat(psprintf("%.2f", call_cost(request))));
 	lfirst(subqueries) = lappend(lfirst(subqueries), item);
 	lfirst(guards) = lappend(lfirst(guards), request->guards);
+}
+
+/*
+ * Returns the requests that may be served, and notes the others.  If one copy of a subquery runs
+ * the ordinary plan, so must those that follow it, since two plans can break a tie differently.
+ */
+static List *
+accept_requests(Insertion *insertion, const List *requests)
+{
+	List	   *accepted = NIL;
+
+	foreach_ptr(PrefetchRequest, request, requests)
+	{
+		bool		is_declined = request->lacks_guard;
+
+		for (int i = 0; i < list_length(insertion->declined) && !is_declined; i++)
+			is_declined = equal(lookup_queries(list_nth(insertion->declined, i)),
+								lookup_queries(request->lookup));
+		if (is_declined)
+			insertion->declined = lappend(insertion->declined, request->lookup);
+		else
+			accepted = lappend(accepted, request);
+	}
+	return accepted;
+}
+
+/* Lets declined lookups use the results that a plan prefetches for an earlier copy of them. */
+static void
+share_results(Plan *plan, const List *lookups)
+{
+	foreach_ptr(CustomScan, lookup, lookups)
+	{
+		Node	   *shared = find_results(plan, lookup_queries(lookup));
+
+		if (shared != NULL)
+			lfirst(list_nth_cell(lookup->custom_private, LOOKUP_PRIVATE_RESULTS)) = shared;
+	}
 }
 
 /* A statement with a prefetch node runs without workers, which has to be worth it. */
@@ -298,6 +343,7 @@ split_node(Insertion *insertion, Plan **field, Plan **limit, int kept, const Lis
 	List	   *moved = (List *) extract_columns((Node *) list_copy_tail(*quals, kept), &columns);
 	CustomScan *prefetch;
 
+	requests = accept_requests(insertion, requests);
 	if (requests == NIL || !is_worthwhile(insertion, linitial(requests), plan) ||
 		!can_split(plan, moved != NIL) || !can_store(columns) ||
 		(moved != NIL && hides_rows(insertion, plan)))
@@ -390,7 +436,7 @@ translate(Node *node, void *arg)
 
 /*
  * Translates a request of a node, or on its output, into one on its input with this index.
- * Returns false, and leaves it unchanged, if that input lacks a part of the key.
+ * Returns false, and leaves it unchanged, if that input lacks a part of the key or of a guard.
  */
 static bool
 move_to_input(PrefetchRequest *request, Plan *plan, int index, bool is_on_output)
@@ -402,21 +448,14 @@ move_to_input(PrefetchRequest *request, Plan *plan, int index, bool is_on_output
 		.output = is_on_output ? plan->targetlist : NIL
 	};
 	List	   *key;
-	List	   *guards = NIL;
+	List	   *guards;
 
 	for (int i = 0; i < index && IsA(plan, CustomScan); i++)
 		translation.offset += list_length((*(Plan **) list_nth(fields, i))->targetlist);
 	key = (List *) translate((Node *) request->key, &translation);
+	guards = (List *) translate((Node *) request->guards, &translation);
 	if (translation.has_failed)
 		return false;
-	foreach_ptr(Node, guard, request->guards)
-	{
-		Node	   *translated = translate(guard, &translation);
-
-		if (!translation.has_failed)
-			guards = lappend(guards, translated);
-		translation.has_failed = false;
-	}
 	*request = (PrefetchRequest) {request->lookup, key, guards};
 	return true;
 }
@@ -474,6 +513,26 @@ count_limited_rows(const Limit *limit)
 	return Max(rows, 1);
 }
 
+/* Puts a node on the input that has the key and the guards of a request, if there is one. */
+static void
+prefetch_input(Insertion *insertion, Plan *plan, PrefetchRequest *request, double first_rows)
+{
+	List	   *fields = input_fields(plan);
+
+	for (int index = 0; index < list_length(fields); index++)
+	{
+		Plan	  **input = list_nth(fields, index);
+
+		if (can_wrap(plan, index) && is_worthwhile(insertion, request, *input) &&
+			move_to_input(request, plan, index, false))
+		{
+			prefetch_output(insertion, input, request, first_rows);
+			return;
+		}
+	}
+	insertion->declined = lappend(insertion->declined, request->lookup);
+}
+
 /*
  * Inserts nodes into *field and the plans below it, from the bottom up.  Plans that are rescanned
  * are left alone: each time, a few keys would cost a scan of the subquery's tables.
@@ -484,6 +543,8 @@ visit(Insertion *insertion, Plan **field, Plan **limit, double first_rows)
 	Plan	   *plan = *field;
 	List	   *fields = input_fields(plan);
 	bool		is_limit = IsA(plan, Limit) && ((Limit *) plan)->limitOption == LIMIT_OPTION_COUNT;
+	List	   *requests;
+	int			declined_below;
 
 	check_stack_depth();
 	foreach_ptr(const SubPlan, subplan, plan->initPlan)
@@ -498,24 +559,16 @@ visit(Insertion *insertion, Plan **field, Plan **limit, double first_rows)
 			visit(insertion, list_nth(fields, i), is_limit ? field : NULL,
 				  is_limit ? count_limited_rows((Limit *) plan) : first_rows);
 	}
-	foreach_ptr(PrefetchRequest, request, prefetch_requests_on_inputs(insertion->statement, plan))
-	{
-		for (int i = 0; i < list_length(fields); i++)
-		{
-			Plan	  **input = list_nth(fields, i);
-
-			if (can_wrap(plan, i) && is_worthwhile(insertion, request, *input) &&
-				move_to_input(request, plan, i, false))
-			{
-				prefetch_output(insertion, input, request, first_rows);
-				break;
-			}
-		}
-	}
+	declined_below = list_length(insertion->declined);
+	requests = accept_requests(insertion, prefetch_requests_on_inputs(insertion->statement, plan));
+	foreach_ptr(PrefetchRequest, request, requests)
+		prefetch_input(insertion, plan, request, first_rows);
 
 	/* The input of a Limit may have put its prefetch node there. */
 	if (*field == plan)
 		prefetch_filter_and_output(insertion, field, limit, first_rows);
+	share_results(limit != NULL ? *limit : *field,
+				  list_copy_tail(insertion->declined, declined_below));
 }
 
 static Cost

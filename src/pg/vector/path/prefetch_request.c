@@ -3,7 +3,9 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
@@ -20,6 +22,7 @@ typedef struct RequestSearch
 {
 	const PlannedStmt *statement;
 	List	   *guards;			/* of the current expression */
+	bool		lacks_guard;
 	List	  **requests;		/* to which its subqueries are added */
 	List	  **input_requests; /* likewise, within an aggregate or window
 								 * function */
@@ -54,7 +57,7 @@ request_lookups(const RequestSearch *search, Plan *plan, const List *ids, const 
 		return;
 	}
 	request = palloc(sizeof *request);
-	*request = (PrefetchRequest) {(CustomScan *) plan, NIL, search->guards};
+	*request = (PrefetchRequest) {(CustomScan *) plan, NIL, search->guards, search->lacks_guard};
 	foreach_node(Param, param, (List *) list_nth(request->lookup->custom_private,
 												 LOOKUP_PRIVATE_KEY))
 	{
@@ -79,6 +82,8 @@ add_guard(RequestSearch *search, Node *guard)
 	if (parameters == NULL && !contain_subplans(guard) && !contain_volatile_functions(guard) &&
 		!contain_agg_clause(guard) && !contain_window_function(guard) && early_is_builtin(guard))
 		search->guards = lappend(list_copy(search->guards), guard);
+	else
+		search->lacks_guard = true;
 }
 
 static bool find_subqueries(Node *node, void *arg);
@@ -119,13 +124,40 @@ is_null(Node *operand)
 	return make_null_test(operand, IS_NULL);
 }
 
+/* Returns the condition of a WHEN clause in a form that is valid outside its CASE. */
+static Node *
+make_condition(const CaseExpr *expr, const CaseWhen *when)
+{
+	CaseExpr   *test;
+	CaseWhen   *match;
+
+	if (expr->arg == NULL)
+		return (Node *) when->expr;
+	match = makeNode(CaseWhen);
+	match->expr = when->expr;
+	match->result = (Expr *) makeBoolConst(true, false);
+	test = makeNode(CaseExpr);
+	test->casetype = BOOLOID;
+	test->arg = expr->arg;
+	test->args = list_make1(match);
+	test->defresult = (Expr *) makeBoolConst(false, false);
+	test->location = match->location = -1;
+	return (Node *) test;
+}
+
 static void
 search_case(RequestSearch search, const CaseExpr *expr)
 {
+	find_subqueries((Node *) expr->arg, &search);
 	foreach_ptr(const CaseWhen, when, expr->args)
 	{
-		search_operands(search, list_make2(when->expr, when->result), is_true);
-		add_guard(&search, is_not_true((Node *) when->expr));
+		Node	   *condition = make_condition(expr, when);
+		RequestSearch branch = search;
+
+		find_subqueries((Node *) when->expr, &search);
+		add_guard(&branch, is_true(condition));
+		find_subqueries((Node *) when->result, &branch);
+		add_guard(&search, is_not_true(condition));
 	}
 	find_subqueries((Node *) expr->defresult, &search);
 }
@@ -146,6 +178,7 @@ find_subqueries(Node *node, void *arg)
 	{
 		search.requests = search.input_requests;
 		search.guards = NIL;
+		search.lacks_guard = false;
 		if (IsA(node, Aggref) && ((Aggref *) node)->aggfilter != NULL)
 		{
 			search_operands(search, list_make2(((Aggref *) node)->aggfilter,
@@ -153,7 +186,7 @@ find_subqueries(Node *node, void *arg)
 			return false;
 		}
 	}
-	if (IsA(node, CaseExpr) && ((CaseExpr *) node)->arg == NULL)
+	if (IsA(node, CaseExpr))
 		search_case(search, (CaseExpr *) node);
 	else if (IsA(node, CoalesceExpr))
 		search_operands(search, ((CoalesceExpr *) node)->args, is_null);
@@ -170,7 +203,7 @@ prefetch_requests_on_inputs(const PlannedStmt *statement, Plan *plan)
 {
 	List	   *requests = NIL;
 	List	   *others = NIL;
-	RequestSearch search = {statement, NIL, &others, &requests};
+	RequestSearch search = {statement, .requests = &others, .input_requests = &requests};
 	List	   *ids = NIL;
 	List	   *values = NIL;
 
@@ -201,7 +234,8 @@ prefetch_requests_in(const PlannedStmt *statement, Node *expr)
 {
 	List	   *requests = NIL;
 	List	   *others = NIL;
+	RequestSearch search = {statement, .requests = &requests, .input_requests = &others};
 
-	find_subqueries(expr, &(RequestSearch) {statement, NIL, &requests, &others});
+	find_subqueries(expr, &search);
 	return requests;
 }

@@ -13,6 +13,7 @@ typedef struct PrefetchRequest
 	List	   *key;
 	List	   *guards;			/* a row needs the subquery only if these are
 								 * true */
+	bool		lacks_guard;	/* is there another that we cannot apply? */
 } PrefetchRequest;
 
 /* Is this a CustomScan whose name starts with the prefix? */
