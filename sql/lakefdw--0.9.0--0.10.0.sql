@@ -59,6 +59,11 @@ BEGIN
 END
 $$;
 
+-- ---- queries ----
+
+-- The planner puts this marker into queries on lake.at, which must not count as volatile.
+ALTER FUNCTION lake_private.at_pin(internal) STABLE;
+
 -- ---- mirrors ----
 
 -- Defaults would make the calls of the function with three arguments ambiguous.

@@ -29,6 +29,7 @@
 #include "utils/syscache.h"
 
 #include "pg/planner/time_travel.h"
+#include "pg/pushdown/query_level.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"
@@ -422,10 +423,16 @@ time_travel_check_syntax(const RangeTblEntry *rte, const char *function)
  * we cannot do that until it has pulled up subqueries.  So the selector is
  * wrapped in a call of the marker, whose support function unwraps it at the
  * right time.
+ *
+ * The marker must not change how the query is classified.  It is STABLE, like
+ * lake.at itself, and a selector that uses no columns goes without it.
  */
 static Expr *
 wrap_selector(Expr *selector, Oid marker)
 {
+	if (!contain_vars_of_level((Node *) selector, 0) &&
+		!expression_is_correlated((Node *) selector))
+		return selector;
 	return (Expr *) makeFuncExpr(marker, exprType((Node *) selector),
 								 list_make1(selector),
 								 exprCollation((Node *) selector), InvalidOid,

@@ -302,6 +302,18 @@ has_one_value(const SubLink *link)
 		 (list_length(query->rtable) == 1 && rt_fetch(1, query->rtable)->rtekind == RTE_RESULT));
 }
 
+/*
+ * The TABLESAMPLE clause of a foreign table selects a version.  One that is constant is looked up
+ * by the planner, wherever the table is used.
+ */
+static bool
+has_fallible_sample(const RangeTblEntry *rte)
+{
+	return rte->tablesample != NULL &&
+		(rte->relkind != RELKIND_FOREIGN_TABLE ||
+		 try_constant(linitial(rte->tablesample->args)) == NULL);
+}
+
 static bool can_fail_at_all(Node *node, const QueryLevel *level);
 
 /* Covers what can_fail() leaves out, and vice versa. */
@@ -321,6 +333,7 @@ needs_guard(Node *node, const QueryLevel *level)
 		case T_RowExpr:
 		case T_SetOperationStmt:
 		case T_SQLValueFunction:
+		case T_TableSampleClause:
 			return false;
 		case T_ArrayExpr:
 			return ((ArrayExpr *) node)->multidims;
@@ -329,8 +342,9 @@ needs_guard(Node *node, const QueryLevel *level)
 				(query->limitCount != NULL &&
 				 (try_constant(query->limitCount) == NULL || query_constant_limit(query) < 0));
 		case T_RangeTblEntry:
-			return ((RangeTblEntry *) node)->rtekind == RTE_CTE &&
-				level_cte_contains(level, (RangeTblEntry *) node, can_fail_at_all);
+			if (((RangeTblEntry *) node)->rtekind == RTE_CTE)
+				return level_cte_contains(level, (RangeTblEntry *) node, can_fail_at_all);
+			return has_fallible_sample((RangeTblEntry *) node);
 		case T_SubLink:
 			return !is_harmless(node) && !has_one_value((SubLink *) node);
 		case T_CoerceViaIO:

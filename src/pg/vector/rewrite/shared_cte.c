@@ -14,6 +14,7 @@
 #include "postgres.h"
 
 #include "access/transam.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -122,7 +123,7 @@ is_single_operator(Node *clause)
 		 !contain_mutable_functions((Node *) ((OpExpr *) clause)->args));
 }
 
-/* Does a query only scan a lake table? */
+/* Does a query only scan a lake table, or a version of one? */
 static bool
 is_cheap(const Query *query, bool may_filter)
 {
@@ -130,7 +131,8 @@ is_cheap(const Query *query, bool may_filter)
 	ListCell   *cell;
 
 	if (rte == NULL || rte->rtekind != RTE_RELATION || rte->securityQuals != NIL ||
-		rte->tablesample != NULL || query->hasAggs || query->hasWindowFuncs ||
+		(rte->tablesample != NULL && rte->relkind != RELKIND_FOREIGN_TABLE) ||
+		query->hasAggs || query->hasWindowFuncs ||
 		query->hasTargetSRFs || query->hasSubLinks || query->groupClause != NIL ||
 		query->groupingSets != NIL || query->havingQual != NULL || query->distinctClause != NIL ||
 		query->sortClause != NIL || query->limitCount != NULL || query->limitOffset != NULL ||
