@@ -314,8 +314,6 @@ has_fallible_sample(const RangeTblEntry *rte)
 		 try_constant(linitial(rte->tablesample->args)) == NULL);
 }
 
-static bool can_fail_at_all(Node *node, const QueryLevel *level);
-
 /* Covers what can_fail() leaves out, and vice versa. */
 static bool
 needs_guard(Node *node, const QueryLevel *level)
@@ -342,8 +340,6 @@ needs_guard(Node *node, const QueryLevel *level)
 				(query->limitCount != NULL &&
 				 (try_constant(query->limitCount) == NULL || query_constant_limit(query) < 0));
 		case T_RangeTblEntry:
-			if (((RangeTblEntry *) node)->rtekind == RTE_CTE)
-				return level_cte_contains(level, (RangeTblEntry *) node, can_fail_at_all);
 			return has_fallible_sample((RangeTblEntry *) node);
 		case T_SubLink:
 			return !is_harmless(node) && !has_one_value((SubLink *) node);
@@ -371,7 +367,7 @@ can_fail_at_all(Node *node, const QueryLevel *level)
 bool
 evaluation_needs_guard(const QueryLevel *level, Node *node)
 {
-	return level_contains(level, node, needs_guard);
+	return level_contains_with_ctes(level, node, needs_guard, can_fail_at_all);
 }
 
 static QueryLevel *
@@ -405,7 +401,8 @@ evaluation_initplan_can_fail(Node *node, PlannerInfo *root)
 
 			link.subselect = (Node *) subroot->parse;
 			if (list_member_int(plan->setParam, ((Param *) node)->paramid))
-				return level_contains(level_of(root), (Node *) &link, can_fail_when_planned);
+				return level_contains_with_ctes(level_of(root), (Node *) &link,
+												can_fail_when_planned, can_fail_at_all);
 		}
 	}
 	return false;

@@ -17,10 +17,22 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
+/* Each subquery of a long chain of CTEs would search all earlier ones. */
+#define MAX_SEARCHED_CTES 64
+
+/* The CTEs to which a search has found references, by the test that applied to the reference */
+typedef struct SearchedCtes
+{
+	List	   *by_test;
+	List	   *by_cte_test;
+} SearchedCtes;
+
 typedef struct Search
 {
 	const QueryLevel *level;
 	LevelTest	test;
+	LevelTest	cte_test;		/* replaces it in a CTE that is not inlined */
+	SearchedCtes *searched;
 } Search;
 
 /* Returns the CTE of this name that is defined "up" levels above *level, and moves there. */
@@ -49,19 +61,38 @@ is_inlined(const CommonTableExpr *cte)
 		!contain_volatile_functions(cte->ctequery);
 }
 
-bool
-level_cte_contains(const QueryLevel *level, const RangeTblEntry *rte, LevelTest test)
-{
-	const CommonTableExpr *cte = find_cte(&level, rte->ctename, rte->ctelevelsup);
+static bool search_tree(Node *node, void *arg);
 
-	return !is_inlined(cte) && (cte->cterecursive || level_contains(level, cte->ctequery, test));
+/*
+ * Searches the CTE to which an entry refers, unless that has been done.  Exponentially many paths
+ * can lead to it.
+ */
+static bool
+search_cte(const Search *search, const RangeTblEntry *rte)
+{
+	Search		within = *search;
+	CommonTableExpr *cte = find_cte(&within.level, rte->ctename, rte->ctelevelsup);
+	List	  **searched = search->test == search->cte_test ? &search->searched->by_cte_test :
+		&search->searched->by_test;
+
+	if (list_member_ptr(*searched, cte))
+		return false;
+	if (list_length(*searched) >= MAX_SEARCHED_CTES)
+		return true;
+	*searched = lappend(*searched, cte);
+	CHECK_FOR_INTERRUPTS();
+	if (is_inlined(cte))
+		return search_tree(cte->ctequery, &within);
+	if (search->cte_test == NULL)
+		return false;
+	within.test = search->cte_test;
+	return cte->cterecursive || search_tree(cte->ctequery, &within);
 }
 
 static bool
 search_tree(Node *node, void *arg)
 {
 	const Search *search = arg;
-	const RangeTblEntry *rte = (RangeTblEntry *) node;
 
 	if (node == NULL)
 		return false;
@@ -70,30 +101,36 @@ search_tree(Node *node, void *arg)
 	if (IsA(node, Query))
 	{
 		QueryLevel	level = {(Query *) node, search->level};
-		Search		below = {&level, search->test};
+		Search		below = *search;
 
+		below.level = &level;
 		return query_tree_walker((Query *) node, search_tree, &below, QTW_EXAMINE_RTES_BEFORE |
 								 QTW_IGNORE_JOINALIASES | QTW_IGNORE_CTE_SUBQUERIES);
 	}
 	if (!IsA(node, RangeTblEntry))
 		return expression_tree_walker(node, search_tree, arg);
-	if (rte->rtekind == RTE_CTE)
-	{
-		const QueryLevel *owner = search->level;
-		const CommonTableExpr *cte = find_cte(&owner, rte->ctename, rte->ctelevelsup);
+	return ((RangeTblEntry *) node)->rtekind == RTE_CTE &&
+		search_cte(search, (RangeTblEntry *) node);
+}
 
-		return is_inlined(cte) && level_contains(owner, cte->ctequery, search->test);
-	}
-	return false;
+bool
+level_contains_with_ctes(const QueryLevel *level, Node *node, LevelTest test, LevelTest cte_test)
+{
+	SearchedCtes searched = {NIL, NIL};
+	Search		search = {level, test, cte_test, &searched};
+	bool		is_found;
+
+	CHECK_FOR_INTERRUPTS();
+	is_found = search_tree(node, &search);
+	list_free(searched.by_test);
+	list_free(searched.by_cte_test);
+	return is_found;
 }
 
 bool
 level_contains(const QueryLevel *level, Node *node, LevelTest test)
 {
-	Search		search = {level, test};
-
-	CHECK_FOR_INTERRUPTS();
-	return search_tree(node, &search);
+	return level_contains_with_ctes(level, node, test, NULL);
 }
 
 static bool

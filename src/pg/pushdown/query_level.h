@@ -19,12 +19,17 @@ typedef bool (*LevelTest) (Node *node, const QueryLevel *level);
 
 /*
  * Does a test hold for any node of a subquery or expression in a level?  This includes the
- * CTEs that it refers to, if the planner inlines them.
+ * CTEs that it refers to, if the planner inlines them.  If there are very many, the answer is yes,
+ * so that must be the safe one.
  */
 extern bool level_contains(const QueryLevel *level, Node *node, LevelTest test);
 
-/* Likewise for a reference to a CTE that is not inlined.  True if that is recursive. */
-extern bool level_cte_contains(const QueryLevel *level, const RangeTblEntry *rte, LevelTest test);
+/*
+ * Likewise, but also searches the CTEs that are not inlined, with cte_test unless that is NULL.  A
+ * recursive one counts as a match.
+ */
+extern bool level_contains_with_ctes(const QueryLevel *level, Node *node, LevelTest test,
+									 LevelTest cte_test);
 
 /*
  * Does a query or expression read a lake table, at any depth?  References to CTEs that

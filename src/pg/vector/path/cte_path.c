@@ -27,15 +27,16 @@
 static int
 find_plan_id(PlannerInfo **root, const RangeTblEntry *rte)
 {
-	ListCell   *cell;
-	ListCell   *id;
-
 	for (Index level = 0; level < rte->ctelevelsup; level++)
 		*root = (*root)->parent_root;
-	forboth(cell, (*root)->parse->cteList, id, (*root)->cte_plan_ids)
+
+	/* A CTE usually refers to those that have been planned just before it. */
+	for (int i = list_length((*root)->cte_plan_ids) - 1; i >= 0; i--)
 	{
-		if (strcmp(lfirst_node(CommonTableExpr, cell)->ctename, rte->ctename) == 0)
-			return lfirst_int(id);
+		const CommonTableExpr *cte = list_nth((*root)->parse->cteList, i);
+
+		if (strcmp(cte->ctename, rte->ctename) == 0)
+			return list_nth_int((*root)->cte_plan_ids, i);
 	}
 	return -1;
 }

@@ -19,6 +19,9 @@
 #include "pg/vector/plan/prefetch_plan.h"
 #include "pg/vector/rewrite/decorrelate.h"
 
+/* A lookup keeps a copy of all levels below it, so deeper subqueries get none. */
+#define MAX_QUERY_LEVEL 32
+
 /* PlanCustomPath callback.  custom_private has the plan's items, of which the key is the first. */
 static Plan *
 create_lookup_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist,
@@ -118,7 +121,7 @@ lookup_path_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
 	List	   *private;
 
 	if (rel->subroot == NULL || IS_DUMMY_REL(rel) || !vector_path_is_enabled(root) ||
-		may_have_pushed_quals(rel, subquery) ||
+		root->query_level > MAX_QUERY_LEVEL || may_have_pushed_quals(rel, subquery) ||
 		!query_is_correlated(subquery) || !rewrite_reads_lake((Node *) subquery))
 		return;
 	subquery = copy_used_columns(rel, subquery);

@@ -18,6 +18,9 @@
 #include "pg/vector/plan/prefetch_plan.h"
 #include "pg/vector/rewrite/subquery_build.h"
 
+/* Each branch of a CASE has a guard for all earlier ones, which must not add up without bound. */
+#define MAX_GUARDS 32
+
 typedef struct RequestSearch
 {
 	const PlannedStmt *statement;
@@ -79,7 +82,8 @@ add_guard(RequestSearch *search, Node *guard)
 	Bitmapset  *parameters = NULL;
 
 	scan_collect_parameters(guard, &parameters);
-	if (parameters == NULL && !contain_subplans(guard) && !contain_volatile_functions(guard) &&
+	if (list_length(search->guards) < MAX_GUARDS && parameters == NULL &&
+		!contain_subplans(guard) && !contain_volatile_functions(guard) &&
 		!contain_agg_clause(guard) && !contain_window_function(guard) && early_is_builtin(guard))
 		search->guards = lappend(list_copy(search->guards), guard);
 	else

@@ -22,6 +22,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 
 #include "pg/config/guc.h"
 #include "pg/datum/typemap.h"
@@ -105,11 +106,41 @@ vector_path_can_read_sets(const PlannerInfo *root)
 	return list_length(list_union(NIL, keys)) == list_length(keys);
 }
 
+/* The first subplans of the statement that was planned last, which have been found stable */
+static struct
+{
+	const PlannerGlobal *statement;
+	int			count;
+}			stable_subplans;
+
+/* Memory context callback, since a later statement can have the same address. */
+static void
+forget_stable_subplans(void *arg)
+{
+	stable_subplans.statement = NULL;
+}
+
 bool
 vector_path_subplans_are_stable(const PlannerInfo *root)
 {
-	foreach_ptr(const PlannerInfo, subroot, root->glob->subroots)
+	const List *subroots = root->glob->subroots;
+
+	if (subroots == NIL)
+		return true;
+	if (stable_subplans.statement != root->glob)
 	{
+		MemoryContext context = GetMemoryChunkContext(root->glob);
+		MemoryContextCallback *callback = MemoryContextAllocZero(context, sizeof *callback);
+
+		callback->func = forget_stable_subplans;
+		MemoryContextRegisterResetCallback(context, callback);
+		stable_subplans.statement = root->glob;
+		stable_subplans.count = 0;
+	}
+	for (; stable_subplans.count < list_length(subroots); stable_subplans.count++)
+	{
+		const PlannerInfo *subroot = list_nth(subroots, stable_subplans.count);
+
 		if (subroot != NULL &&
 			(subroot->rowMarks != NIL || contain_volatile_functions((Node *) subroot->parse)))
 			return false;

@@ -17,17 +17,25 @@
 #include "pg/vector/rewrite/shared_cte.h"
 #include "pg/vector/rewrite/sublink.h"
 
-/* Tree walker that rewrites CTEs and set operations, from the bottom up. */
+/*
+ * Tree walker that rewrites CTEs and set operations, from the bottom up.  arg points to the number
+ * of enclosing levels that have set operations.
+ */
 static bool
 rewrite_levels(Node *node, void *arg)
 {
+	Query	   *query = (Query *) node;
+	int			depth = *(int *) arg;
+	int			below;
+
 	if (node == NULL)
 		return false;
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, rewrite_levels, arg);
-	query_tree_walker((Query *) node, rewrite_levels, arg, QTW_IGNORE_JOINALIASES);
-	rewrite_shared_ctes((Query *) node);
-	rewrite_set_operations((Query *) node);
+	below = depth + (query->setOperations != NULL);
+	query_tree_walker(query, rewrite_levels, &below, QTW_IGNORE_JOINALIASES);
+	rewrite_shared_ctes(query);
+	rewrite_set_operations(query, depth);
 	return false;
 }
 
@@ -67,7 +75,7 @@ query_rewrite(Query *statement, bool may_prefetch)
 		!rewrite_reads_lake((Node *) statement))
 		return false;
 	rewrite_sublinks(statement);
-	rewrite_levels((Node *) statement, NULL);
+	rewrite_levels((Node *) statement, &(int) {0});
 	if (!may_prefetch || !can_read_ahead(statement))
 		return false;
 	isolate_subqueries(statement);

@@ -25,8 +25,15 @@
 #include "utils/fmgroids.h"
 
 #include "pg/pushdown/query_level.h"
+#include "pg/util/compat.h"
 #include "pg/vector/rewrite/set_operation.h"
 #include "pg/vector/rewrite/subquery_build.h"
+
+/*
+ * Each operation becomes several levels of subqueries, and the planner copies a subquery once for
+ * each level above it.  So operations that are nested more deeply than this are left alone.
+ */
+#define MAX_DEPTH 12
 
 static Query *take_query(Query *original, Node *node);
 
@@ -55,6 +62,38 @@ has_operation(const Node *node, bool (*test) (const Node *))
 	return IsA(node, SetOperationStmt) &&
 		(test(node) || has_operation(((const SetOperationStmt *) node)->larg, test) ||
 		 has_operation(((const SetOperationStmt *) node)->rarg, test));
+}
+
+/* Can the arms of a child be added to the UNION ALL of its parent? */
+static bool
+is_merged(const Node *node, const SetOperationStmt *parent)
+{
+	const SetOperationStmt *child = (const SetOperationStmt *) node;
+
+	return IsA(node, SetOperationStmt) && child->op == SETOP_UNION &&
+		equal(child->colTypes, parent->colTypes) &&
+		equal(child->colCollations, parent->colCollations);
+}
+
+/* Returns how deeply the rewrite would nest the operations below a given one. */
+static int
+depth_below(const SetOperationStmt *operation)
+{
+	int			depth = 0;
+
+	check_stack_depth();
+	foreach_ptr(const Node, child, list_make2(operation->larg, operation->rarg))
+	{
+		int			below;
+
+		if (!IsA(child, SetOperationStmt))
+			continue;
+		below = depth_below((const SetOperationStmt *) child);
+		if (!is_merged(child, operation) || (operation->all && is_convertible(child)))
+			below++;
+		depth = Max(depth, below);
+	}
+	return depth;
 }
 
 /* Tree walker that finds a recursive reference, and sets *arg if it sees any CTE. */
@@ -118,9 +157,7 @@ take_arms(List *arms, Query *original, Node *node, const SetOperationStmt *paren
 	Query	   *arm;
 
 	check_stack_depth();
-	if (IsA(node, SetOperationStmt) && child->op == SETOP_UNION &&
-		equal(child->colTypes, parent->colTypes) &&
-		equal(child->colCollations, parent->colCollations))
+	if (is_merged(node, parent))
 		return take_arms(take_arms(arms, original, child->larg, parent, side), original,
 						 child->rarg, parent, side);
 	arm = take_query(original, node);
@@ -255,7 +292,7 @@ take_query(Query *original, Node *node)
 }
 
 void
-rewrite_set_operations(Query *query)
+rewrite_set_operations(Query *query, int depth)
 {
 	bool		reads_cte = false;
 	bool		has_except;
@@ -265,6 +302,7 @@ rewrite_set_operations(Query *query)
 
 	if (query->setOperations == NULL || !enable_hashagg ||
 		!has_operation(query->setOperations, is_convertible) ||
+		depth + depth_below((SetOperationStmt *) query->setOperations) >= MAX_DEPTH ||
 		range_table_walker(query->rtable, find_recursion, &reads_cte, QTW_IGNORE_JOINALIASES) ||
 		!(reads_cte || rewrite_reads_lake((Node *) query)))
 		return;

@@ -6,7 +6,10 @@
 
 #include "nodes/parsenodes.h"
 
-/* Rewrites the set operations of one query level in place, if it has any. */
-extern void rewrite_set_operations(Query *query);
+/*
+ * Rewrites the set operations of one query level in place, if it has any.  depth is the number of
+ * enclosing levels that have some too.
+ */
+extern void rewrite_set_operations(Query *query, int depth);
 
 #endif							/* LAKE_SET_OPERATION_H */

@@ -27,18 +27,25 @@
 #include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/query_level.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/vector/rewrite/shared_cte.h"
 #include "pg/vector/rewrite/subquery_build.h"
 
 /* The spool of a CTE with conditions can be much smaller than its table. */
 #define MAX_FILTERED_SCANS 3
 
-/* The search for the references to a CTE */
+typedef struct Reference
+{
+	const char *name;			/* of the CTE */
+	const Query *query;
+	int			rtindex;
+} Reference;
+
+/* The search for the references to the CTEs of a level */
 typedef struct ReferenceSearch
 {
-	const char *name;
-	Index		depth;			/* below the level that defines it */
-	List	   *conditions;		/* for each reference, a list of comparisons */
+	Index		depth;			/* below that level */
+	List	   *references;
 } ReferenceSearch;
 
 /* ---- comparisons with constants ---- */
@@ -199,11 +206,10 @@ find_references(Node *node, void *arg)
 		return expression_tree_walker(node, find_references, arg);
 	foreach_ptr(const RangeTblEntry, rte, ((Query *) node)->rtable)
 	{
-		if (rte->rtekind == RTE_CTE && rte->ctelevelsup == search->depth &&
-			strcmp(rte->ctename, search->name) == 0)
-			search->conditions = lappend(search->conditions,
-										 find_comparisons((Query *) node,
-														  foreach_current_index(rte) + 1));
+		Reference	reference = {rte->ctename, (Query *) node, foreach_current_index(rte) + 1};
+
+		if (rte->rtekind == RTE_CTE && rte->ctelevelsup == search->depth)
+			search->references = lappend_copy(search->references, reference);
 	}
 	search->depth++;
 	query_tree_walker((Query *) node, find_references, arg, QTW_IGNORE_JOINALIASES);
@@ -211,15 +217,18 @@ find_references(Node *node, void *arg)
 	return false;
 }
 
-/* Returns a condition on a column that every reference implies, or NULL. */
+/*
+ * Returns a condition on a column that every reference implies, or NULL.  "comparisons" has a list
+ * for each reference.
+ */
 static Expr *
-common_condition(const ReferenceSearch *search, AttrNumber attnum)
+common_condition(const List *comparisons, AttrNumber attnum)
 {
 	List	   *alternatives = NIL;
 	ListCell   *reference;
 	ListCell   *cell;
 
-	foreach(reference, search->conditions)
+	foreach(reference, comparisons)
 	{
 		List	   *conjuncts = NIL;
 
@@ -295,16 +304,21 @@ is_safe_output(const Query *query, AttrNumber attnum)
 /* ---- the rewrite ---- */
 
 static void
-restrict_cte(Query *query, CommonTableExpr *cte)
+restrict_cte(CommonTableExpr *cte, const List *references)
 {
-	ReferenceSearch search = {cte->ctename};
+	List	   *comparisons = NIL;
 	List	   *conditions = NIL;
 	Query	   *restricted;
 
-	find_references((Node *) query, &search);
+	foreach_ptr(const Reference, reference, references)
+	{
+		if (strcmp(reference->name, cte->ctename) == 0)
+			comparisons = lappend(comparisons,
+								  find_comparisons(reference->query, reference->rtindex));
+	}
 	for (AttrNumber attnum = 1; attnum <= list_length(cte->ctecoltypes); attnum++)
 	{
-		Expr	   *condition = common_condition(&search, attnum);
+		Expr	   *condition = common_condition(comparisons, attnum);
 
 		if (condition != NULL && is_safe_output((Query *) cte->ctequery, attnum))
 			conditions = lappend(conditions, condition);
@@ -319,6 +333,10 @@ restrict_cte(Query *query, CommonTableExpr *cte)
 void
 rewrite_shared_ctes(Query *query)
 {
+	ReferenceSearch search = {0};
+
+	if (query->cteList != NIL)
+		find_references((Node *) query, &search);
 	foreach_ptr(CommonTableExpr, cte, query->cteList)
 	{
 		if (cte->ctematerialized != CTEMaterializeDefault || cte->cterefcount < 2 ||
@@ -328,6 +346,6 @@ rewrite_shared_ctes(Query *query)
 		if (is_cheap((Query *) cte->ctequery, cte->cterefcount <= MAX_FILTERED_SCANS))
 			cte->ctematerialized = CTEMaterializeNever;
 		else
-			restrict_cte(query, cte);
+			restrict_cte(cte, search.references);
 	}
 }

@@ -32,13 +32,22 @@
 /* A copy of FROM includes the copies for earlier subqueries, so their size can double. */
 #define MAX_COPIED_SUBQUERIES 6
 
+/*
+ * The planner's work grows with the square of the joins in a level, and of the number of levels.
+ * Subqueries beyond these limits are left alone.
+ */
+#define MAX_JOINS 32
+#define MAX_DEPTH 32
+
 typedef struct Rewrite
 {
 	QueryLevel	level;
+	int			depth;			/* the number of levels above it */
 	bool		is_read_to_end; /* will all rows of the level be fetched? */
 	List	   *conjuncts;		/* of WHERE */
 	int			current;		/* the one being rewritten, or their number */
-	int			joins;			/* with aggregates so far */
+	int			joins;			/* added so far */
+	int			aggregate_joins;	/* those among them that aggregate */
 	Query	   *filtered;		/* FROM and WHERE, once they are finished */
 } Rewrite;
 
@@ -99,7 +108,7 @@ copy_callers(const Place *place)
 	 * rows that a later join discards, and their groups will be missing.
 	 */
 	if (rewrite->filtered != NULL ? rewrite->level.parent != NULL :
-		rewrite->joins >= MAX_COPIED_SUBQUERIES ||
+		rewrite->aggregate_joins >= MAX_COPIED_SUBQUERIES ||
 		evaluation_needs_groups(&rewrite->level, list_nth(rewrite->conjuncts, rewrite->current)))
 		return NULL;
 	copy = rewrite->filtered != NULL ? copyObject(rewrite->filtered) : copy_input(rewrite);
@@ -333,7 +342,7 @@ rewrite_aggregate_subquery(const Place *place, const Query *subquery)
 
 	if (value == NULL && !needs_callers)
 		value = grouped_join_aggregate(level, subquery, copy_callers(place));
-	place->rewrite->joins += value != NULL;
+	place->rewrite->aggregate_joins += value != NULL;
 	return value;
 }
 
@@ -362,7 +371,8 @@ rewrite_sublink(const Place *place, SubLink *link)
 	Query	   *subquery = (Query *) link->subselect;
 	Node	   *result = NULL;
 
-	if (place->is_grouped || (is_guarded(place) && evaluation_needs_guard(level, (Node *) link)))
+	if (place->is_grouped || place->rewrite->joins >= MAX_JOINS ||
+		(is_guarded(place) && evaluation_needs_guard(level, (Node *) link)))
 		return (Node *) link;
 	if (link->subLinkType == ANY_SUBLINK && level_lacks_indexes(level->parent, level->query))
 		result = rewrite_in(level, link, place->ignores_null);
@@ -370,6 +380,7 @@ rewrite_sublink(const Place *place, SubLink *link)
 		result = grouped_join_exists(level, subquery);
 	else if (link->subLinkType == EXPR_SUBLINK && level_lacks_indexes(level, subquery))
 		result = rewrite_aggregate_subquery(place, subquery);
+	place->rewrite->joins += result != NULL;
 	return result != NULL ? result : (Node *) link;
 }
 
@@ -540,7 +551,8 @@ rewrite_levels(Node *node, void *arg)
 		return false;
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, rewrite_levels, arg);
-	if (query_is_correlated((Query *) node))
+	rewrite.depth = parent != NULL ? parent->depth + 1 : 0;
+	if (rewrite.depth >= MAX_DEPTH || query_is_correlated((Query *) node))
 		return false;
 	rewrite.is_read_to_end = parent == NULL ||
 		(parent->is_read_to_end && reads_all_rows(parent->level.query));
