@@ -23,6 +23,7 @@ struct TopN
 	LakeArena  *arena;			/* holds the heap and its bytes */
 	TopNOrder	order;
 	bool		keeps_ties;
+	bool		is_final;
 	uint32_t	limit;
 	uint32_t	count;
 	LakeValue  *heap;			/* allocated on first use */
@@ -131,6 +132,19 @@ top_n_reset(TopN *top, uint32_t limit)
 	top->heap = NULL;
 	top->count = 0;
 	top->limit = limit;
+	top->is_final = false;
+}
+
+void
+top_n_finish(TopN *top)
+{
+	top->is_final = true;
+}
+
+bool
+top_n_is_final(const TopN *top)
+{
+	return top->is_final;
 }
 
 const LakeValue *
@@ -178,7 +192,8 @@ top_n_add(TopN *top, const LakeValue *value)
 	const LakeValue *threshold = top_n_threshold(top);
 	LakeValue	copy = *value;
 
-	if (top->limit == 0 || (threshold != NULL && compare(&top->order, value, threshold) >= 0))
+	if (top->limit == 0 || top->is_final ||
+		(threshold != NULL && compare(&top->order, value, threshold) >= 0))
 		return;
 	if (!value->is_null && lake_type_has_bytes(top->order.type))
 	{

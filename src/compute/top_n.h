@@ -61,6 +61,15 @@ extern uint32_t top_n_limit(const TopN *top);
 /* Forgets all values, and sets a new limit.  0 means that everything qualifies. */
 extern void top_n_reset(TopN *top, uint32_t limit);
 
+/*
+ * Declares that all values have been added, so that the rows can be read again without counting
+ * twice.  Further values are ignored until top_n_reset().
+ */
+extern void top_n_finish(TopN *top);
+
+/* Has top_n_finish() been called? */
+extern bool top_n_is_final(const TopN *top);
+
 /* Adds the value of one row, copying its bytes. */
 extern void top_n_add(TopN *top, const LakeValue *value);
 

@@ -8,7 +8,8 @@
  * that applies to files and row groups too.
  *
  * Each pass decodes the dictionaries again and may wait for remote storage, so passes
- * grow geometrically, in case a condition or deletes remove most rows.
+ * grow geometrically, in case a condition or deletes remove most rows.  A final threshold
+ * takes only one pass, so the rows then keep their order.
  */
 #include "base/sort.h"
 #include "data/read/page_order.h"
@@ -115,7 +116,8 @@ compare_spans(const void *left, const void *right)
 int
 page_order_next(PageOrder *order, const ParquetRows **ranges)
 {
-	int64_t		limit = top_n_limit(order->threshold);
+	bool		is_final = top_n_is_final(order->threshold);
+	int64_t		limit = is_final ? INT64_MAX : top_n_limit(order->threshold);
 	int64_t		before = order->rows_read;
 	size_t		count = 0;
 	int			merged = 0;

@@ -26,7 +26,7 @@ typedef enum TopNUse
 	TOP_N_AGGREGATE				/* add rows, or exact bounds, and return none */
 } TopNUse;
 
-/* With a threshold, row groups and pages are not read in the order of the file. */
+/* Row groups and pages are read in the order of the file only if the threshold is final. */
 typedef struct ReadTopN
 {
 	TopN	   *threshold;		/* NULL: none */

@@ -2,7 +2,7 @@
  * Applies the running threshold of a top-N scan to row groups and batches.
  *
  * The row groups of a file are read in the order of their bounds, so that the
- * threshold soon excludes the others.
+ * threshold soon excludes the others.  Once it is final, their order stays.
  */
 #include "data/read/reader_top_n.h"
 #include "data/read/vector_convert.h"
@@ -34,7 +34,8 @@ reader_top_n_order(const ReadTopN *options, LakeArena *arena, const FileSchema *
 		lake_check_interrupts();
 		reader_top_n_best(options, arena, schema, column, i, &groups[i - first]);
 	}
-	top_n_sort(top_n_order(options->threshold), groups, end - first);
+	if (!top_n_is_final(options->threshold))
+		top_n_sort(top_n_order(options->threshold), groups, end - first);
 	return groups;
 }
 

@@ -2,12 +2,13 @@
  * A copy of a table's rows that can be searched repeatedly by key.
  *
  * Each row is stored as a record: the 32-bit hash of its keys, its length, and
- * its packed values.  The high bits of the hash select a bucket.
+ * its packed values.  If there are keys, a 32-bit row number precedes the values.
+ * The high bits of the hash select a bucket.
  *
  * If all records fit in memory, each hash is finally replaced by a link to the
  * next record of its bucket.  Otherwise the records are sorted by bucket into a
  * temporary file, and a directory gives the offset of each bucket, so that a
- * search needs one read.
+ * search needs one read.  A search in several buckets merges them by row number.
  *
  * Without keys, every search returns all rows.  As many as fit in memory are
  * then kept as vectors, which need no unpacking.
@@ -31,6 +32,8 @@
 /* Links are 32-bit offsets plus one, so that zero can end a chain. */
 #define MAX_MEMORY ((size_t) 3 << 30)
 #define IO_BYTES ((size_t) 64 << 10)
+#define MERGE_IO_BYTES ((size_t) 2 << 10)
+#define MAX_MERGE_BUFFER ((size_t) 1 << 20)
 #define SEGMENT_ROWS 1024
 #define PREFETCH_DISTANCE 16
 
@@ -40,6 +43,14 @@
 /* Results start small and grow, because the caller may need only one row. */
 #define FIRST_RESULT_ROWS 64
 #define MAX_RESULT_BYTES ((size_t) 1 << 20)
+
+/* A search's position in one bucket */
+typedef struct BucketCursor
+{
+	uint64_t	next;			/* link or file offset of a record */
+	uint64_t	end;			/* of the bucket in the file */
+	uint32_t	number;			/* of that record's row */
+} BucketCursor;
 
 struct RowCache
 {
@@ -67,8 +78,8 @@ struct RowCache
 	bool		finds_all;
 	bool		wants_resident;
 	LakeBuffer	hashes;			/* to search for, sorted */
-	size_t		next_hash;
-	uint32_t	link;			/* to the next record in memory */
+	LAKE_ARRAY(BucketCursor) cursors;	/* a heap, with the lowest number first */
+	bool		has_returned;	/* the record at the first cursor? */
 	size_t		position;		/* of the next record in "records" */
 	uint64_t	read_from;		/* the part of the file that is left to read */
 	uint64_t	read_to;
@@ -187,7 +198,7 @@ find_condition(const Predicate *predicate, PredicateOp op, int32_t field_id)
 /* ---- records ---- */
 
 static inline void
-append_record(RowCache *cache, uint32_t hash, const LakeVector *const *columns,
+append_record(RowCache *cache, uint32_t hash, uint32_t number, const LakeVector *const *columns,
 			  uint32_t row)
 {
 	LakeBuffer *out = &cache->records;
@@ -198,6 +209,8 @@ append_record(RowCache *cache, uint32_t hash, const LakeVector *const *columns,
 		buffer_reserve(out, SHORT_HEADER);
 	memcpy(out->data + start, &hash, sizeof hash);
 	out->len += SHORT_HEADER;
+	if (cache->key_count > 0)
+		buffer_append(out, &number, sizeof number);
 	row_pack(out, columns, cache->schema->field_count, row);
 	length = out->len - start - SHORT_HEADER;
 	out->data[start + sizeof hash] = length < LONG_ROW ? (uint8_t) length : LONG_ROW;
@@ -264,10 +277,11 @@ read_ahead(RowCache *cache, size_t size)
 	LakeBuffer *buffer = &cache->records;
 	size_t		kept = buffer->len - cache->position;
 	uint64_t	left = cache->read_to - cache->read_from;
+	size_t		least = cache->cursors.count > 1 ? MERGE_IO_BYTES : IO_BYTES;
 
 	if (kept >= size || left == 0)
 		return;
-	size = size - kept > IO_BYTES ? size - kept : IO_BYTES;
+	size = size - kept > least ? size - kept : least;
 	if (size > left)
 		size = (size_t) left;
 	if (kept > 0)
@@ -333,6 +347,7 @@ row_cache_create(LakeArena *arena, const LakeSchema *schema,
 	buffer_init(&cache->records, arena);
 	lake_array_init(&cache->segments, arena);
 	buffer_init(&cache->hashes, arena);
+	lake_array_init(&cache->cursors, arena);
 	return cache;
 }
 
@@ -367,6 +382,8 @@ row_cache_add(RowCache *cache, const LakeVector *const *columns, const LakeBatch
 	size_t		limit = cache->file != NULL || cache->key_count == 0 ? IO_BYTES :
 		links < cache->memory ? cache->memory - links : 0;
 
+	if (cache->key_count > 0 && rows + batch->selected_count > UINT32_MAX)
+		lake_throw(LAKE_ERROR_LIMIT, "too many rows to cache");
 	memset(hashes, 0, batch->selected_count * sizeof *hashes);
 	for (int i = 0; i < cache->key_count; i++)
 		hash_column(*columns[cache->keys[i]], batch, hashes);
@@ -374,7 +391,7 @@ row_cache_add(RowCache *cache, const LakeVector *const *columns, const LakeBatch
 	{
 		if ((rows + i) % SEGMENT_ROWS == 0 && cache->file == NULL)
 			lake_array_append(&cache->segments, cache->records.len);
-		append_record(cache, hashes[i], columns, batch->selection[i]);
+		append_record(cache, hashes[i], (uint32_t) (rows + i), columns, batch->selection[i]);
 		if (cache->records.len > limit)
 		{
 			spill(cache);
@@ -512,64 +529,183 @@ hash_predicate(RowCache *cache, const Predicate *predicate)
 	return cache->key_count > 0;
 }
 
+/* Are the records read in the order of their storage, rather than by bucket? */
+static bool
+is_sequential(const RowCache *cache)
+{
+	return cache->key_count == 0 || (cache->finds_all && cache->file == NULL);
+}
+
+static bool
+is_wanted(const RowCache *cache, uint32_t hash)
+{
+	const uint32_t *hashes = search_hashes(cache);
+	size_t		count = cache->hashes.len / sizeof *hashes;
+	size_t		position = LOWER_BOUND(size_t, i, count, hashes[i] < hash);
+
+	return cache->finds_all || (position < count && hashes[position] == hash);
+}
+
+/* Returns the record at a cursor, which is valid until the next call. */
+static inline Record
+record_at(RowCache *cache, const BucketCursor *cursor)
+{
+	uint64_t	buffered_from = cache->read_from - cache->records.len;
+	Record		record = {0};
+
+	if (cache->file == NULL)
+		return parse_record(cache->records.data + cursor->next - 1);
+	if (cursor->next >= buffered_from && cursor->next < cache->read_from)
+		cache->position = (size_t) (cursor->next - buffered_from);
+	else
+		begin_reading(cache, cursor->next, cursor->end);
+	(void) read_record(cache, &record);
+	return record;
+}
+
+static inline void
+skip_record(const RowCache *cache, BucketCursor *cursor, Record record)
+{
+	cursor->next = cache->file == NULL ? record.word : cursor->next + record.size;
+}
+
+/* Advances a cursor to a record that may match.  Returns false at the end of its bucket. */
+static bool
+seek_match(RowCache *cache, BucketCursor *cursor)
+{
+	while (cursor->next != cursor->end)
+	{
+		Record		record = record_at(cache, cursor);
+
+		/* In memory, a link has replaced the hash. */
+		if (cache->file == NULL || is_wanted(cache, record.word))
+		{
+			memcpy(&cursor->number, record.row, sizeof cursor->number);
+			return true;
+		}
+		skip_record(cache, cursor, record);
+	}
+	return false;
+}
+
+/* Restores the order of the heap below a cursor. */
+static void
+sift_down(RowCache *cache, size_t at)
+{
+	BucketCursor *heap = cache->cursors.items;
+	BucketCursor moved = heap[at];
+
+	for (size_t child = 2 * at + 1; child < cache->cursors.count; child = 2 * at + 1)
+	{
+		if (child + 1 < cache->cursors.count && heap[child + 1].number < heap[child].number)
+			child++;
+		if (moved.number <= heap[child].number)
+			break;
+		heap[at] = heap[child];
+		at = child;
+	}
+	heap[at] = moved;
+}
+
+static void
+add_cursor(RowCache *cache, size_t bucket)
+{
+	BucketCursor cursor = {0};
+
+	cursor.next = cache->file == NULL ? cache->heads[bucket] : cache->directory[bucket];
+	cursor.end = cache->file == NULL ? 0 : cache->directory[bucket + 1];
+	lake_array_append(&cache->cursors, cursor);
+}
+
+/*
+ * Reads the buckets of all cursors into the buffer if they fit, and makes it stand for the file.
+ * Otherwise a merge needs a read whenever it changes buckets.
+ */
+static void
+buffer_buckets(RowCache *cache)
+{
+	LakeBuffer *buffer = &cache->records;
+	uint64_t	total = 0;
+
+	for (size_t i = 0; i < cache->cursors.count; i++)
+		total += cache->cursors.items[i].end - cache->cursors.items[i].next;
+	if (total > MAX_MERGE_BUFFER)
+		return;
+	buffer_reserve(buffer, (size_t) total);
+	for (size_t i = 0; i < cache->cursors.count; i++)
+	{
+		BucketCursor *cursor = &cache->cursors.items[i];
+		size_t		size = (size_t) (cursor->end - cursor->next);
+
+		lake_check_interrupts();
+		if (size > 0)
+			lake_temp_read(cache->file, cursor->next, buffer->data + buffer->len, size);
+		cursor->next = buffer->len;
+		cursor->end = buffer->len += size;
+	}
+	cache->read_from = cache->read_to = total;
+}
+
+/* Makes a heap of cursors for the buckets that the search needs. */
+static void
+begin_merge(RowCache *cache)
+{
+	const uint32_t *hashes = search_hashes(cache);
+	size_t		kept = 0;
+
+	for (size_t i = 0; cache->finds_all && i < (size_t) 1 << cache->bucket_bits; i++)
+		add_cursor(cache, i);
+	for (size_t i = 0; !cache->finds_all && i < cache->hashes.len / sizeof *hashes; i++)
+	{
+		if (i == 0 || bucket_of(cache, hashes[i]) != bucket_of(cache, hashes[i - 1]))
+			add_cursor(cache, bucket_of(cache, hashes[i]));
+	}
+	if (cache->file != NULL && cache->cursors.count > 1)
+		buffer_buckets(cache);
+	for (size_t i = 0; i < cache->cursors.count; i++)
+	{
+		if (seek_match(cache, &cache->cursors.items[i]))
+			cache->cursors.items[kept++] = cache->cursors.items[i];
+	}
+	cache->cursors.count = kept;
+	for (size_t i = kept / 2; i-- > 0;)
+		sift_down(cache, i);
+}
+
 void
 row_cache_search(RowCache *cache, const Predicate *predicate)
 {
 	cache->hashes.len = 0;
-	cache->next_hash = 0;
-	cache->link = 0;
+	cache->cursors.count = 0;
+	cache->has_returned = false;
 	cache->result_rows = FIRST_RESULT_ROWS;
 	cache->finds_all = (predicate == NULL || predicate->op != PREDICATE_FALSE) &&
 		!hash_predicate(cache, predicate);
 	cache->wants_resident = cache->finds_all && row_buffer_count(cache->resident) > 0;
 	begin_reading(cache, 0, cache->finds_all ? cache->file_size : 0);
-}
-
-/* Advances to the next hash whose records have not been returned yet. */
-static bool
-next_hash(RowCache *cache)
-{
-	const uint32_t *hashes = search_hashes(cache);
-
-	while (cache->next_hash < cache->hashes.len / sizeof *hashes)
-	{
-		size_t		i = cache->next_hash++;
-		size_t		bucket = bucket_of(cache, hashes[i]);
-
-		if (cache->file == NULL && (i == 0 || bucket != bucket_of(cache, hashes[i - 1])))
-		{
-			cache->link = cache->heads[bucket];
-			return true;
-		}
-		if (cache->file != NULL && (i == 0 || hashes[i] != hashes[i - 1]))
-		{
-			begin_reading(cache, cache->directory[bucket], cache->directory[bucket + 1]);
-			return true;
-		}
-	}
-	return false;
+	if (!is_sequential(cache))
+		begin_merge(cache);
 }
 
 static bool
 next_record(RowCache *cache, Record *record)
 {
-	if (cache->finds_all)
-		return read_record(cache, record);
-	do
+	BucketCursor *first = cache->cursors.items;
+
+	if (is_sequential(cache))
+		return cache->finds_all && read_record(cache, record);
+	if (cache->has_returned)
 	{
-		if (cache->link != 0)
-		{
-			*record = parse_record(cache->records.data + cache->link - 1);
-			cache->link = record->word;
-			return true;
-		}
-		while (cache->file != NULL && read_record(cache, record))
-		{
-			if (record->word == search_hashes(cache)[cache->next_hash - 1])
-				return true;
-		}
-	} while (next_hash(cache));
-	return false;
+		if (!seek_match(cache, first))
+			*first = first[--cache->cursors.count];
+		sift_down(cache, 0);
+	}
+	cache->has_returned = cache->cursors.count > 0;
+	if (!cache->has_returned)
+		return false;
+	*record = record_at(cache, first);
+	skip_record(cache, first, *record);
+	return true;
 }
 
 RowBuffer *
@@ -588,7 +724,7 @@ row_cache_next(RowCache *cache)
 	for (; rows < cache->result_rows && bytes < MAX_RESULT_BYTES &&
 		 next_record(cache, &record); rows++)
 	{
-		row_unpack(cache->result, record.row);
+		row_unpack(cache->result, record.row + (cache->key_count > 0 ? sizeof(uint32_t) : 0));
 		bytes += record.size;
 	}
 	cache->counters.values_unpacked += (uint64_t) rows * (uint64_t) cache->schema->field_count;

@@ -47,8 +47,8 @@ extern void row_cache_search(RowCache *cache, const Predicate *predicate);
 
 /*
  * Returns a buffer with the next rows of the search, or NULL at the end. The
- * cache owns the buffer, which is valid until the next call. Rows with equal
- * keys are returned in the order in which they were added.
+ * cache owns the buffer, which is valid until the next call. Rows are
+ * returned in the order in which they were added.
  */
 extern RowBuffer *row_cache_next(RowCache *cache);
 

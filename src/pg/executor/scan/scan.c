@@ -129,7 +129,7 @@ claim_split(LakeScan *scan, ScanSplit *split)
 		return parallel_next_split(scan, split);
 	if (scan->binding.plan == NULL || scan->cursor.next_task >= scan->binding.plan->task_count)
 		return false;
-	split->task = &scan->binding.plan->tasks[scan->cursor.next_task++];
+	split->task = scan_top_n_file(scan, scan->cursor.next_task++);
 	split->from = 0;
 	split->to = PG_INT64_MAX;
 	return true;
@@ -401,6 +401,71 @@ return_aggregates(LakeScan *scan, TupleTableSlot *slot)
 	return slot;
 }
 
+/* ---- reading rows ---- */
+
+/* Returns to the first split. */
+static void
+rewind_splits(LakeScan *scan)
+{
+	scan->cursor.next_task = 0;
+	if (scan->binding.queue != NULL)
+		split_queue_clear(scan->binding.queue);
+	if (scan->binding.pending != NULL)
+		pending_scan_rewind(scan->binding.pending);
+	scan->cursor.in_task = false;
+	scan->cursor.run_rows = RUN_ROWS_FIRST;
+	scan->cursor.row = scan->cursor.row_count = 0;
+}
+
+/* Puts the next row that passes the filters into the empty slot.  Returns false at the end. */
+static inline bool
+next_row(LakeScan *scan)
+{
+	TupleTableSlot *slot = scan->slot;
+
+	for (;;)
+	{
+		if (unlikely(scan->cursor.row == scan->cursor.row_count) && !next_rows(scan))
+			return false;
+		scan->cursor.row++;
+		/* Mark the slot as nonempty; its attributes are filled on demand. */
+		slot->tts_flags &= ~TTS_FLAG_EMPTY;
+		if (unlikely(scan->wants_tid))
+			scan_get_tids(scan,
+						  &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row -
+														1], 1, &slot->tts_tid);
+		if (scan->binding.filters == NIL)
+			return true;
+		if (scan_filter_passes(scan))
+		{
+			if (unlikely(scan->top_n != NULL))
+				scan_top_n_add_row(scan);
+			return true;
+		}
+		CHECK_FOR_INTERRUPTS();
+		ExecClearTuple(slot);
+	}
+}
+
+/* Discards the remaining rows to find the final threshold, and returns to the first row. */
+static pg_noinline void
+look_ahead(LakeScan *scan)
+{
+	do
+	{
+		ExecClearTuple(scan->slot);
+		ResetExprContext(scan->node->ss.ps.ps_ExprContext);
+		/* Without filters, the reader has added the whole run already. */
+		if (scan->binding.filters == NIL)
+			scan->cursor.row = scan->cursor.row_count;
+	} while (next_row(scan));
+	top_n_finish(scan->top_n->read.threshold);
+	rewind_splits(scan);
+	if (scan->binding.cached != NULL)
+		scan_cache_repeat_search(scan);
+	(void) next_row(scan);
+}
+
 /* ---- callbacks ---- */
 
 /*
@@ -517,28 +582,9 @@ lakeIterateForeignScan(ForeignScanState *node)
 		pending_scan_check(scan);
 	if (unlikely(scan->returns_aggregates))
 		return return_aggregates(scan, slot);
-	for (;;)
-	{
-		if (unlikely(scan->cursor.row == scan->cursor.row_count) && !next_rows(scan))
-			return slot;
-		scan->cursor.row++;
-		/* Mark the slot as nonempty; its attributes are filled on demand. */
-		slot->tts_flags &= ~TTS_FLAG_EMPTY;
-		if (unlikely(scan->wants_tid))
-			scan_get_tids(scan,
-						  &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row -
-														1], 1, &slot->tts_tid);
-		if (scan->binding.filters == NIL)
-			return slot;
-		if (scan_filter_passes(scan))
-		{
-			if (unlikely(scan->top_n != NULL))
-				scan_top_n_add_row(scan);
-			return slot;
-		}
-		CHECK_FOR_INTERRUPTS();
-		ExecClearTuple(slot);
-	}
+	if (next_row(scan) && unlikely(scan->top_n != NULL) && scan_top_n_must_look_ahead(scan))
+		look_ahead(scan);
+	return slot;
 }
 
 /*
@@ -571,11 +617,7 @@ lakeReScanForeignScan(ForeignScanState *node)
 	/* selector_params omits those of subplans, so any change may matter. */
 	if (scan->selection.is_deferred && node->ss.ps.chgParam != NULL)
 		scan->selection.is_stale = true;
-	scan->cursor.next_task = 0;
-	if (scan->binding.queue != NULL)
-		split_queue_clear(scan->binding.queue);
-	if (scan->binding.pending != NULL)
-		pending_scan_rewind(scan->binding.pending);
+	rewind_splits(scan);
 	if (scan->changes != NULL)
 		changelog_scan_rewind(scan->changes);
 	if (scan->feed != NULL)
@@ -583,9 +625,6 @@ lakeReScanForeignScan(ForeignScanState *node)
 	if (scan->top_n != NULL)
 		scan->top_n->is_stale = true;
 	scan->sharing.has_joined = false;
-	scan->cursor.in_task = false;
-	scan->cursor.run_rows = RUN_ROWS_FIRST;
-	scan->cursor.row = scan->cursor.row_count = 0;
 	scan->cursor.is_done = false;
 }
 

@@ -32,7 +32,6 @@
 #include "optimizer/optimizer.h"
 #include "utils/rel.h"
 
-#include "base/sort.h"
 #include "compute/predicate.h"
 #include "io/cache_access.h"
 #include "pg/datum/converter.h"
@@ -43,6 +42,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_member.h"
+#include "pg/executor/scan/scan_order.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pending/open_relation.h"
@@ -66,9 +66,6 @@
 #include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-
-/* Sorting more files by age would noticeably delay the first row. */
-#define MAX_ORDERED_FILES 10000
 
 /* ---- evaluating expressions in pushed-down quals ---- */
 
@@ -431,36 +428,6 @@ bind_columns(LakeScan *scan)
 	scan_member_bind(scan);
 }
 
-static int
-compare_sequence_numbers(const void *a, const void *b)
-{
-	int64		left = ((const ScanTask *) a)->sequence_number;
-	int64		right = ((const ScanTask *) b)->sequence_number;
-
-	return (left > right) - (left < right);
-}
-
-/*
- * Returns the plan, or a copy in arena with the oldest files first.  Manifests list the newest
- * first, but users expect rows in the order of their insertion, as from a new heap table.
- */
-static const ScanPlan *
-in_commit_order(LakeArena *arena, const ScanPlan *plan)
-{
-	ScanPlan   *sorted;
-	ScanTask   *tasks;
-
-	if (plan->task_count < 2 || plan->task_count > MAX_ORDERED_FILES)
-		return plan;
-	tasks = lake_alloc_array(arena, plan->task_count, sizeof *tasks);
-	memcpy(tasks, plan->tasks, plan->task_count * sizeof *tasks);
-	lake_sort(tasks, plan->task_count, sizeof *tasks, compare_sequence_numbers);
-	sorted = lake_alloc(arena, sizeof *sorted);
-	*sorted = *plan;
-	sorted->tasks = tasks;
-	return sorted;
-}
-
 /* Plans the files to read, and finds the visible pending changes. */
 static void
 bind_files(LakeScan *scan)
@@ -477,8 +444,8 @@ bind_files(LakeScan *scan)
 		scan->binding.plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
 		scan->binding.plan =
-			in_commit_order(arena, table_plan(arena, relation->table, relation->store,
-											  relation->snapshot, scan->binding.predicate));
+			scan_in_table_order(arena, table_plan(arena, relation->table, relation->store,
+												  relation->snapshot, scan->binding.predicate));
 	scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	pending_scan_bind(scan);
 }

@@ -11,6 +11,8 @@
  *
  * The cache belongs to the scan's binding, which stays in place meanwhile.
  * Cached rows pass through a TaskReader, so they arrive as ordinary batches.
+ * They must come in the same order as from the files, or else a subquery with a
+ * LIMIT could return two different values for one row of its outer query.
  */
 #include "postgres.h"
 
@@ -52,9 +54,6 @@
 
 /* Discarding a cache as unprofitable multiplies the threshold by this factor. */
 #define BACKOFF_FACTOR 4.0
-
-/* With fewer rows for each search, a threshold costs more than it saves the Sort. */
-#define MIN_TOP_N_ROWS 32
 
 /* An ID that no field has, for the column of row numbers */
 #define ROW_NUMBER_FIELD (-1)
@@ -237,6 +236,9 @@ scan_cache_rescan(LakeScan *scan)
 	 * pushed-down aggregates bind the scan for each of their passes.
 	 */
 	if (scan->node->ss.ps.plan->parallel_aware || scan->changes != NULL || scan->returns_aggregates)
+		return;
+	/* The cache cannot reproduce any order but the table's. */
+	if (scan->top_n != NULL && !scan->top_n->keeps_order)
 		return;
 	if (rescans == NULL)
 	{
@@ -460,7 +462,7 @@ create_cache_reader(LakeScan *scan)
 	}
 	options = relation_reader_options(scan->version.relation, fields, schema->field_count, NULL);
 	options.deletes = scan->version.deletes;
-	if (scan->top_n != NULL && scan->node->ss.ps.plan->plan_rows >= MIN_TOP_N_ROWS)
+	if (scan->top_n != NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scan->binding.context);
 
@@ -489,6 +491,12 @@ begin_search(LakeScan *scan)
 	scan_top_n_refresh(scan);
 	row_cache_search(cache->rows, cache->predicate);
 	scan->rescans->cached_passes++;
+}
+
+void
+scan_cache_repeat_search(LakeScan *scan)
+{
+	row_cache_search(scan->binding.cached->rows, scan->binding.cached->predicate);
 }
 
 bool

@@ -29,6 +29,9 @@ extern bool scan_cache_prepare(LakeScan *scan, ScanBatchSource source);
  */
 extern bool scan_cache_begin_rows(LakeScan *scan);
 
+/* Returns to the first of those rows. */
+extern void scan_cache_repeat_search(LakeScan *scan);
+
 /* Returns the row number of a row of the current batch, if wants_tid is set. */
 extern uint64 scan_cache_row_number(const LakeScan *scan, uint32 row);
 

@@ -9,6 +9,11 @@
  * Below a join, the scan's own rows prove nothing, since they might have no match.
  * Its threshold is then the best of the cutoffs that it is given.
  *
+ * Which of several tied rows a Sort keeps depends on its whole input, and a correlated
+ * subquery must choose the same ones whether it reads files or the rescan cache.  So
+ * such a scan makes two passes.  The first finds the final threshold.  The second
+ * returns the rows that reach it, in the table's order.
+ *
  * min and max use the same mechanism with N = 1; see scan_aggregate.c.
  */
 #include "postgres.h"
@@ -17,6 +22,7 @@
 
 #include "data/read/task_reader.h"
 #include "pg/datum/value_from_datum.h"
+#include "pg/executor/scan/scan_order.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/util/runtime_pg.h"
@@ -63,10 +69,14 @@ scan_top_n_create_threshold(LakeScan *scan)
 	int			index;
 
 	/*
-	 * A parallel scan gets a threshold even without a limit, because all of
-	 * its processes must put the files in the same order.
+	 * Without a limit, a parallel scan still gets a threshold, because all of
+	 * its processes must put the files in the same order.  A correlated one
+	 * may have a limit the next time.
 	 */
-	if (scan->explain_only || (wanted_rows(top) == 0 && !scan->node->ss.ps.plan->parallel_aware))
+	bool		is_needed = wanted_rows(top) > 0 || scan->node->ss.ps.plan->parallel_aware ||
+		(top->keeps_order && top->is_limited);
+
+	if (scan->explain_only || !is_needed)
 		return;
 	index = scan_top_n_column(scan);
 	if (index < 0)
@@ -77,6 +87,25 @@ scan_top_n_create_threshold(LakeScan *scan)
 									   top->sort != NULL);
 	top->read.use = top->sort == NULL ? TOP_N_AGGREGATE :
 		scan->binding.filters != NIL || top->cutoff != NULL ? TOP_N_FILTER : TOP_N_UPDATE;
+}
+
+/*
+ * Returns the index that each task has in a plan whose tasks are in the order of "files", beginning
+ * with the first in the table's order.
+ */
+static const int *
+find_table_order(const ScanPlan *plan, const TopNBest *files)
+{
+	const int  *tasks = scan_table_order(lake_current_arena(), plan);
+	int		   *moved_to = palloc_array(int, plan->task_count);
+	int		   *order = palloc_array(int, plan->task_count);
+
+	for (int i = 0; i < plan->task_count; i++)
+		moved_to[files[i].index] = i;
+	for (int i = 0; i < plan->task_count; i++)
+		order[i] = moved_to[tasks[i]];
+	pfree(moved_to);
+	return order;
 }
 
 /* Returns a copy of the plan with the best files first, and sets top->files. */
@@ -100,6 +129,7 @@ sort_files(ScanTopN *top, const ScanPlan *plan, const LakeBounds *bounds)
 	*sorted = *plan;
 	sorted->tasks = tasks;
 	top->files = files;
+	top->table_order = top->keeps_order ? find_table_order(plan, files) : NULL;
 	return sorted;
 }
 
@@ -120,7 +150,8 @@ scan_top_n_plan(LakeScan *scan)
 		request.bounds_field = scan->binding.columns[scan_top_n_column(scan)].source->field;
 	plan = relation->table->format->plan(lake_current_arena(), relation->table, relation->store,
 										 relation->snapshot, &request);
-	return request.bounds == NULL ? plan : sort_files(top, plan, request.bounds);
+	return request.bounds == NULL ? scan_in_table_order(lake_current_arena(), plan) :
+		sort_files(top, plan, request.bounds);
 }
 
 void
@@ -133,6 +164,31 @@ scan_top_n_refresh(LakeScan *scan)
 	if (top->read.threshold != NULL)
 		top_n_reset(top->read.threshold, wanted_rows(top));
 	top->is_stale = false;
+}
+
+bool
+scan_top_n_must_look_ahead(const LakeScan *scan)
+{
+	const ScanTopN *top = scan->top_n;
+
+	if (!top->keeps_order || top->read.threshold == NULL || top_n_is_final(top->read.threshold))
+		return false;
+
+	/*
+	 * The cache has the table's order.  A Sort that keeps one row takes the
+	 * first of the best, whatever others it gets.
+	 */
+	return scan->binding.cached == NULL || !top->sort->bounded || top->sort->bound > 1;
+}
+
+const ScanTask *
+scan_top_n_file(const LakeScan *scan, int position)
+{
+	const ScanTopN *top = scan->top_n;
+
+	if (top != NULL && top->files != NULL && top_n_is_final(top->read.threshold))
+		position = top->table_order[position];
+	return &scan->binding.plan->tasks[position];
 }
 
 bool

@@ -28,10 +28,12 @@ typedef struct ScanTopN
 	const LimitState *with_ties;	/* supplies N instead of the Sort, or NULL */
 	bool		is_limited;		/* is there a Limit? */
 	const TopNCutoff *cutoff;	/* if rows may not reach the Sort, else NULL */
+	bool		keeps_order;	/* must rows come in the table's order? */
 
 	/* Set by scan_top_n_plan(), in bind_context */
 	ReadTopN	read;			/* the threshold is NULL if there is none */
 	const TopNBest *files;		/* for each planned file, or NULL */
+	const int  *table_order;	/* with "files": their indexes in that order */
 	bool		is_stale;		/* has the scan been restarted since? */
 } ScanTopN;
 
@@ -55,6 +57,15 @@ extern const ScanPlan *scan_top_n_plan(LakeScan *scan);
  * because a rescan can reach the scan before the Limit has computed its bound.
  */
 extern void scan_top_n_refresh(LakeScan *scan);
+
+/*
+ * Must the scan read its rows once to find the final threshold, before it returns any?  If so, it
+ * then calls top_n_finish() and rewinds.  scan->top_n must be set, and a row must have been found.
+ */
+extern bool scan_top_n_must_look_ahead(const LakeScan *scan);
+
+/* Returns the planned file to read at a zero-based position. */
+extern const ScanTask *scan_top_n_file(const LakeScan *scan, int position);
 
 /* Returns true if a planned file has no row that can qualify. */
 extern bool scan_top_n_skips(LakeScan *scan, const ScanSplit *split);

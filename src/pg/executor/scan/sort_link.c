@@ -22,11 +22,13 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/sort_link.h"
 #include "pg/pushdown/evaluation.h"
+#include "pg/util/compat.h"
 
 typedef struct SortSearch
 {
 	SortLinker	link_others;
 	const LimitState *limit;	/* whose bound reaches the node, or NULL */
+	Bitmapset  *varying;		/* parameters that change between rescans */
 } SortSearch;
 
 static bool
@@ -43,6 +45,7 @@ link_scan(LakeScan *scan, Expr *key, const ScanTopN *order)
 		return;
 	scan->top_n = MemoryContextAlloc(scan->context, sizeof *scan->top_n);
 	*scan->top_n = *order;
+	scan->top_n->keeps_order &= !scan->node->ss.ps.plan->parallel_aware;
 	scan->top_n->key = scan_table_expression(scan, key);
 }
 
@@ -89,10 +92,10 @@ has_fixed_count(const LimitState *limit)
 	return parameters == NULL && !contain_volatile_functions(exprs) && !contain_subplans(exprs);
 }
 
-/* limit is the nearest Limit above the Sort, or NULL. */
 static void
-link_sort(SortState *sort, const LimitState *limit, SortLinker link_others)
+link_sort(SortState *sort, const SortSearch *search)
 {
+	const LimitState *limit = search->limit;
 	const Sort *plan = (Sort *) sort->ss.ps.plan;
 	Node	   *key = (Node *) get_tle_by_resno(plan->plan.targetlist, plan->sortColIdx[0])->expr;
 
@@ -104,7 +107,9 @@ link_sort(SortState *sort, const LimitState *limit, SortLinker link_others)
 		.descending = plan->sortOperators[0] == type->gt_opr,
 		.nulls_first = plan->nullsFirst[0],
 		.sort = sort,
-		.is_limited = limit != NULL
+		.is_limited = limit != NULL,
+		.keeps_order = bms_overlap(plan->plan.extParam, search->varying) ||
+		(limit != NULL && bms_overlap(limit->ps.plan->extParam, search->varying))
 	};
 
 	if (limit != NULL && limit->limitOption == LIMIT_OPTION_WITH_TIES)
@@ -117,7 +122,37 @@ link_sort(SortState *sort, const LimitState *limit, SortLinker link_others)
 	if (!order.descending && plan->sortOperators[0] != type->lt_opr)
 		return;
 	sort_link_column(outerPlanState(sort), plan->sortColIdx[0], &order);
-	link_others(&order);
+	/* The rows that a cutoff drops depend on the sizes of the batches. */
+	if (!order.keeps_order)
+		search->link_others(&order);
+}
+
+/* Returns the given parameters, and those that a node changes for the plans below it. */
+static Bitmapset *
+add_varying_params(const Bitmapset *above, const PlanState *node)
+{
+	Bitmapset  *params = bms_copy(above);
+
+	if (IsA(node, RecursiveUnionState))
+		params = bms_add_member(params, ((RecursiveUnion *) node->plan)->wtParam);
+	if (IsA(node, NestLoopState))
+	{
+		foreach_node(NestLoopParam, param, ((NestLoop *) node->plan)->nestParams)
+			params = bms_add_member(params, param->paramno);
+	}
+	foreach_node(SubPlanState, subplan, node->subPlan)
+	{
+		foreach_int(param, subplan->subplan->parParam)
+			params = bms_add_member(params, param);
+	}
+	foreach_node(SubPlanState, initplan, node->initPlan)
+	{
+		if (!bms_overlap(initplan->planstate->plan->extParam, params))
+			continue;
+		foreach_int(param, initplan->subplan->setParam)
+			params = bms_add_member(params, param);
+	}
+	return params;
 }
 
 /* Tree walker.  arg is a SortSearch. */
@@ -126,8 +161,9 @@ find_sorts(PlanState *node, void *arg)
 {
 	SortSearch	search = *(SortSearch *) arg;
 
+	search.varying = add_varying_params(search.varying, node);
 	if (IsA(node, SortState))
-		link_sort((SortState *) node, search.limit, search.link_others);
+		link_sort((SortState *) node, &search);
 	if (IsA(node, LimitState))
 		search.limit = (LimitState *) node;
 	else if (!IsA(node, GatherState) && !IsA(node, GatherMergeState) &&

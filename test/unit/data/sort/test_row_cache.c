@@ -79,13 +79,14 @@ fill(LakeArena *arena, const Predicate *example, size_t memory, int64_t count)
 }
 
 /*
- * Checks that a search returns the rows with the key of "wanted" once each and
- * in order.  Returns the number of all rows found.
+ * Checks that a search returns the rows with the key of "wanted" once each, and
+ * all rows in order.  Returns the number of all rows found.
  */
 static uint64_t
 search(RowCache *cache, const Predicate *predicate, int64_t wanted)
 {
 	uint64_t	found = 0;
+	int64_t		previous = -1;
 	RowBuffer  *rows;
 
 	row_cache_search(cache, predicate);
@@ -98,6 +99,8 @@ search(RowCache *cache, const Predicate *predicate, int64_t wanted)
 			const LakeBytes *text;
 
 			(void) row_buffer_batch(rows, i - row, &columns);
+			CHECK(*(const int64_t *) vector_value(columns[1], row) > previous);
+			previous = *(const int64_t *) vector_value(columns[1], row);
 			if (*(const int64_t *) vector_value(columns[0], row) != key_of(wanted))
 				continue;
 			CHECK_INT(*(const int64_t *) vector_value(columns[1], row), wanted);
