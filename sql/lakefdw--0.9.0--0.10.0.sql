@@ -64,6 +64,43 @@ $$;
 -- The planner puts this marker into queries on lake.at, which must not count as volatile.
 ALTER FUNCTION lake_private.at_pin(internal) STABLE;
 
+-- ---- DDL ----
+
+-- Adds the tag CREATE VIEW to three triggers.  With OR REPLACE, that command can add attributes to
+-- a row type that lake tables use.  No command changes the tags of an event trigger.
+DROP EVENT TRIGGER lakefdw_collect_commands;
+CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
+  WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
+    'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
+    'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE',
+    'CREATE TABLE AS', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP OWNED', 'DROP SCHEMA', 'DROP TABLE',
+    'SELECT INTO')
+  EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
+ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
+
+DROP EVENT TRIGGER "!lakefdw_ddl_end";
+CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
+    'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
+    'ALTER DOMAIN', 'CREATE SERVER', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE VIEW')
+  EXECUTE FUNCTION lake_private.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
+  'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
+
+DROP EVENT TRIGGER "!lakefdw_mirror_end";
+CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
+    'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
+    'CREATE SCHEMA', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
+  'makes mirrors follow CREATE and ALTER commands';
+
 -- ---- mirrors ----
 
 -- Defaults would make the calls of the function with three arguments ambiguous.
