@@ -92,6 +92,12 @@ SELECT check_query(format('SELECT id, (%s) AS v FROM o ORDER BY id', query)), qu
     'SELECT k + count(*) FROM @ WHERE k = o.k GROUP BY k',
     'SELECT count(*) FROM @ WHERE k = o.k GROUP BY k, s']) query;
 
+-- Since PostgreSQL 18, HAVING refers to a grouping column by its position.
+SELECT check_value(format('ARRAY(SELECT count(*) FROM @ WHERE k = o.k AND %s ORDER BY 1)', rest)), rest FROM unnest(ARRAY[
+    's = o.s GROUP BY s, k HAVING count(*) > k * 40',
+    'd < 3 GROUP BY s, d HAVING count(*) > d * 10 AND s > chr(97)',
+    's = o.s GROUP BY s, k HAVING k > 1']) rest;
+
 -- Ties go to the first row of the scan, and the copies of a subquery agree.
 \set tied '(SELECT i.id FROM @ i WHERE i.k = o.k AND i.id > o.id * 9 ORDER BY d DESC LIMIT 1)'
 SELECT check_query(replace(query, '$', :'tied')), query FROM unnest(ARRAY[

@@ -176,6 +176,20 @@ compat_group_expressions(const RangeTblEntry *rte)
 #endif
 }
 
+/* Replaces any RTE_GROUP entry with one that has no effect. */
+static inline void
+compat_clear_group_entry(List *rtable)
+{
+#if PG_VERSION_NUM >= 180000
+	foreach_node(RangeTblEntry, rte, rtable)
+	{
+		if (rte->rtekind == RTE_GROUP)
+			*rte = (RangeTblEntry) {.type = T_RangeTblEntry, .rtekind = RTE_RESULT,
+									.eref = makeAlias("*RESULT*", NIL)};
+	}
+#endif
+}
+
 /* Replaces the Vars that stand for grouping expressions since PostgreSQL 18. */
 static inline Node *
 compat_flatten_group_exprs(const Query *query, Node *node)
@@ -185,6 +199,38 @@ compat_flatten_group_exprs(const Query *query, Node *node)
 		return flatten_group_exprs(NULL, unconstify(Query *, query), node);
 #endif
 	return node;
+}
+
+/*
+ * Appends a clause to GROUP BY.  Since PostgreSQL 18, an RTE_GROUP entry has the expressions of the
+ * clauses in the same order.
+ */
+static inline void
+compat_add_group_clause(Query *query, SortGroupClause *clause, const TargetEntry *entry)
+{
+	query->groupClause = lappend(query->groupClause, clause);
+#if PG_VERSION_NUM >= 180000
+	foreach_node(RangeTblEntry, rte, query->rtable)
+	{
+		if (rte->rtekind != RTE_GROUP)
+			continue;
+		rte->groupexprs = lappend(rte->groupexprs, copyObject(entry->expr));
+		rte->eref->colnames = lappend(rte->eref->colnames, makeString(entry->resname));
+	}
+#endif
+}
+
+/* Removes GROUP BY, along with its RTE_GROUP entry, from a query that has no HAVING. */
+static inline void
+compat_remove_group_clauses(Query *query)
+{
+	Assert(query->havingQual == NULL);
+	query->targetList = (List *) compat_flatten_group_exprs(query, (Node *) query->targetList);
+	query->groupClause = NIL;
+#if PG_VERSION_NUM >= 180000
+	query->hasGroupRTE = false;
+#endif
+	compat_clear_group_entry(query->rtable);
 }
 
 /*
@@ -258,14 +304,7 @@ compat_copy_range_table(Query *to, const Query *from)
 #if PG_VERSION_NUM >= 160000
 	to->rteperminfos = copyObject(from->rteperminfos);
 #endif
-#if PG_VERSION_NUM >= 180000
-	foreach_node(RangeTblEntry, rte, to->rtable)
-	{
-		if (rte->rtekind == RTE_GROUP)
-			*rte = (RangeTblEntry) {.type = T_RangeTblEntry, .rtekind = RTE_RESULT,
-									.eref = makeAlias("*RESULT*", NIL)};
-	}
-#endif
+	compat_clear_group_entry(to->rtable);
 }
 
 /*

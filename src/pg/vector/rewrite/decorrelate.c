@@ -415,15 +415,19 @@ build_rows(const Query *subquery, const List *references)
 {
 	Index		varno = list_length(subquery->rtable) + 1;
 	Query	   *query = copy_with_keys(subquery, references, varno, 0);
+	TargetEntry *key;
 	SortGroupClause *by_key;
 
 	join_keys(query, references);
+	/* The key determines these columns, but HAVING may refer to them. */
+	if (query_has_one_group(subquery) && query->havingQual == NULL)
+		compat_remove_group_clauses(query);
 	foreach_ptr(TargetEntry, entry, query->targetList)
 		entry->resjunk = false;
-	by_key = make_integer_clause(query, query_add_column(query, make_key_number(varno)));
-	if (query_is_grouped(query))
-		query->groupClause = lcons(copyObject(by_key),
-								   query_has_one_group(subquery) ? NIL : query->groupClause);
+	key = query_add_column(query, make_key_number(varno));
+	by_key = make_integer_clause(query, key);
+	if (query_is_grouped(subquery))
+		compat_add_group_clause(query, copyObject(by_key), key);
 	foreach_ptr(WindowClause, window, query->windowClause)
 		window->partitionClause = lcons(copyObject(by_key), window->partitionClause);
 	if (query->distinctClause != NIL)

@@ -121,7 +121,7 @@ begin_join(GroupedJoin *join, const QueryLevel *level, const Query *subquery)
 	*join = (GroupedJoin) {level, {query, level}};
 	join->varno = list_length(level->query->rtable) + 1;
 	query->targetList = query->sortClause = query->distinctClause = query->windowClause = NIL;
-	query->groupClause = NIL;
+	compat_remove_group_clauses(query);
 	query->hasDistinctOn = false;
 	query->limitCount = NULL;
 	/* This extracts a correlation that each arm of an OR repeats. */
