@@ -61,6 +61,30 @@ DELETE FROM files WHERE id % 7 = 0;
 SELECT files, rest FROM orders;
 ROLLBACK;
 
+-- Rescans that stop early cache only a prefix of the table.  One that needs more continues in the files.
+CREATE TABLE long_heap AS SELECT g AS id, g % 10 AS k FROM generate_series(1, 200000) g;
+CREATE TABLE long (LIKE long_heap) USING iceberg WITH (server = 'rescan_order');
+INSERT INTO long SELECT * FROM long_heap WHERE id <= 3000;
+INSERT INTO long SELECT * FROM long_heap WHERE id > 3000;
+DELETE FROM long WHERE id % 97 = 0;
+DELETE FROM long_heap WHERE id % 97 = 0;
+CREATE FUNCTION check_prefix(rest text, OUT is_same bool, OUT cached_rows text) LANGUAGE plpgsql AS $$
+DECLARE
+  query text := 'SELECT array_agg((g, n, sum)) FROM generate_series(1, 400) g,
+    LATERAL (SELECT count(*) AS n, sum(id) FROM (SELECT id FROM %I WHERE %s) t) s';
+BEGIN
+  EXECUTE format('SELECT (%s)::text = (%s)::text', format(query, 'long', rest), format(query, 'long_heap', rest)) INTO is_same;
+  SELECT CASE WHEN count < 20000 THEN 'few' WHEN count < 190000 THEN 'many' ELSE 'all' END INTO cached_rows
+  FROM public.explain_lines(format(query, 'long', rest), 'ANALYZE') line, CAST(substring(line, 'Rescan Cache Rows: (\d+)') AS int) count
+  WHERE count IS NOT NULL;
+END $$;
+SELECT c.*, rest FROM unnest(ARRAY[
+  '(id + g) % 50 = 0 LIMIT 3',
+  'k = g % 10 AND id > g LIMIT 3',
+  '(id + g) % 50 = 0 LIMIT CASE g WHEN 100 THEN 1000 ELSE 3 END',
+  'k = g % 10 LIMIT CASE g WHEN 100 THEN 2000 ELSE 3 END + 0',
+  'k = g % 10 AND id > CASE g WHEN 100 THEN 5000 ELSE 0 END LIMIT CASE g WHEN 100 THEN NULL ELSE 3 END']) rest, check_prefix(rest) c;
+
 -- The first of the tied rows wins, as in a heap table and when the subquery is prefetched.
 CREATE TABLE wanted AS SELECT g % 41 AS k, NULL::int AS id FROM generate_series(1, 200) g;
 UPDATE wanted w SET id = (SELECT id FROM files t WHERE t.k = w.k ORDER BY day DESC LIMIT 1);

@@ -228,7 +228,12 @@ begin_split(LakeScan *scan)
 	int64		rows;
 
 	if (scan->rescans != NULL && scan_cache_prepare(scan, next_cacheable_batch))
-		return scan_cache_begin_rows(scan);
+	{
+		if (scan_cache_begin_rows(scan))
+			return true;
+		if (!scan_cache_resume_in_files(scan))
+			return false;
+	}
 	has_split = next_split(scan, &split);
 
 	/* Check access only now, to overlap with the first data requests. */
@@ -236,8 +241,10 @@ begin_split(LakeScan *scan)
 		cache_access_finish(scan->version.relation->store);
 	if (!has_split)
 		return false;
+	scan->cursor.task = split.task;
+	scan->cursor.first_wanted = scan_cache_first_unread(scan, split.task);
 	rows = metadata_row_count(scan, &split);
-	if (rows >= 0)
+	if (rows >= 0 && scan->cursor.first_wanted == 0)
 	{
 		scan->cursor.row = 0;
 		scan->cursor.row_count = rows;
@@ -310,6 +317,20 @@ next_run(LakeScan *scan, uint32 first)
 	return left > 0;
 }
 
+/* Removes the rows that the rescan cache has already returned from the batch. */
+static void
+drop_returned_rows(ScanCursor *cursor)
+{
+	LakeBatch  *batch = &cursor->batch;
+
+	while (batch->selected_count > 0 &&
+		   batch->first_position + batch->selection[0] < cursor->first_wanted)
+	{
+		batch->selection++;
+		batch->selected_count--;
+	}
+}
+
 /*
  * Advances to the next run, moving on to another batch or split as needed.
  * Returns false at the end of the scan.
@@ -341,7 +362,11 @@ next_rows(LakeScan *scan)
 					break;
 			}
 			else if (task_reader_next(scan->binding.reader, &scan->cursor.batch))
+			{
+				if (unlikely(scan->cursor.first_wanted > 0))
+					drop_returned_rows(&scan->cursor);
 				next_run(scan, 0);
+			}
 			else
 				scan->cursor.in_task = false;
 		}
@@ -408,6 +433,7 @@ static void
 rewind_splits(LakeScan *scan)
 {
 	scan->cursor.next_task = 0;
+	scan->cursor.first_wanted = 0;
 	if (scan->binding.queue != NULL)
 		split_queue_clear(scan->binding.queue);
 	if (scan->binding.pending != NULL)

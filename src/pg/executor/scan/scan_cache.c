@@ -9,6 +9,9 @@
  * methods needs, whatever the planner expected.  Work is counted rather than
  * timed, so that a query behaves the same way each time.
  *
+ * If all rescans have stopped early, as under a LIMIT, only a prefix of the
+ * table is cached.  A rescan that needs more continues in the files.
+ *
  * The cache belongs to the scan's binding, which stays in place meanwhile.
  * Cached rows pass through a TaskReader, so they arrive as ordinary batches.
  * They must come in the same order as from the files, or else a subquery with a
@@ -16,8 +19,11 @@
  */
 #include "postgres.h"
 
+#include <math.h>
+
 #include "miscadmin.h"
 
+#include "data/read/split_queue.h"
 #include "data/sort/row_cache.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_cache.h"
@@ -55,8 +61,21 @@
 /* Discarding a cache as unprofitable multiplies the threshold by this factor. */
 #define BACKOFF_FACTOR 4.0
 
+/* A prefix has this many times the rows that a rescan has needed so far. */
+#define PREFIX_MARGIN 2.0
+
+/* After a prefix has proved too short, the next one is this many times as long. */
+#define PREFIX_GROWTH 16.0
+
 /* An ID that no field has, for the column of row numbers */
 #define ROW_NUMBER_FIELD (-1)
+
+/* The part of a file that a prefix of the table includes */
+typedef struct CachedFile
+{
+	int64		end;			/* position, or PG_INT64_MAX for all rows */
+	char		path[FLEXIBLE_ARRAY_MEMBER];
+} CachedFile;
 
 /* What is known about the rescans of a scan; in scan->context */
 struct ScanRescans
@@ -74,6 +93,14 @@ struct ScanRescans
 	double		passes;
 	double		work;
 	double		weighted_work;
+	double		prefix_rows;	/* enough to scan for each; may be infinite */
+
+	/*
+	 * The CachedFiles of a prefix, and whether the current pass has gone
+	 * beyond it
+	 */
+	List	   *prefix;
+	bool		is_resumed;
 
 	/* Size of the table under the constant quals; fill_work is 0 if unknown */
 	double		table_rows;
@@ -116,6 +143,14 @@ begin_pass(LakeScan *scan)
 	scan->rescans->rows_before = scan_counters(scan).rows_scanned;
 }
 
+static void
+forget_prefix(ScanRescans *rescans)
+{
+	list_free_deep(rescans->prefix);
+	rescans->prefix = NIL;
+	rescans->is_resumed = false;
+}
+
 /* Frees any cache, and starts to count work from zero. */
 static void
 start_over(LakeScan *scan)
@@ -125,7 +160,7 @@ start_over(LakeScan *scan)
 	if (scan->binding.cached != NULL)
 		scan_unbind(scan);
 	rescans->passes = rescans->work = rescans->weighted_work = 0;
-	rescans->fill_work = 0;
+	rescans->fill_work = rescans->prefix_rows = 0;
 }
 
 /* Estimates the size of the table, and the work of caching it. */
@@ -174,6 +209,8 @@ count_direct_pass(LakeScan *scan, double work)
 	rescans->passes++;
 	rescans->work += work;
 	rescans->weighted_work += work;
+	rescans->prefix_rows = scan->cursor.in_task ?
+		Max(rescans->prefix_rows, rows * PREFIX_MARGIN) : INFINITY;
 	if (rescans->fill_work == 0 && rescans->work >= MIN_WORK + files * FILE_PLAN_WORK)
 		estimate_fill(scan);
 	if (rescans->fill_work > 0 && rows >= rescans->table_rows / 2)
@@ -259,6 +296,8 @@ scan_cache_rescan(LakeScan *scan)
 	}
 	if (scan->binding.cached != NULL && bms_overlap(changed, scan->value_params))
 		scan->binding.cached->has_predicate = false;
+	if (scan->binding.cached == NULL)
+		forget_prefix(rescans);
 	rescans->is_starting = true;
 	begin_pass(scan);
 }
@@ -310,7 +349,36 @@ typedef struct CopyRequest
 	LakeScan   *scan;
 	ScanCache  *cache;
 	ScanBatchSource source;
+	double		max_rows;		/* to scan; may be infinite */
 } CopyRequest;
+
+/*
+ * Adds the current batch to the prefix; is_new tells whether it begins a task.  Returns false if
+ * its rows have no positions at which a scan could resume.
+ */
+static bool
+extend_prefix(LakeScan *scan, bool is_new)
+{
+	ScanRescans *rescans = scan->rescans;
+	const ScanTask *task = scan->cursor.task;
+
+	if (task == NULL || task->merger != NULL)
+		return false;
+	if (is_new)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(scan->context);
+		CachedFile *file = palloc(offsetof(CachedFile, path) + strlen(task->path) + 1);
+
+		strcpy(file->path, task->path);
+		if (rescans->prefix != NIL)
+			((CachedFile *) llast(rescans->prefix))->end = PG_INT64_MAX;
+		rescans->prefix = lappend(rescans->prefix, file);
+		MemoryContextSwitchTo(caller);
+	}
+	((CachedFile *) llast(rescans->prefix))->end =
+		scan->cursor.batch.first_position + scan->cursor.batch.row_count;
+	return true;
+}
 
 /*
  * lake_try_data() callback.  A stored value that does not fit the type of its field must fail the
@@ -329,16 +397,25 @@ copy_rows(void *arg)
 	int64	   *numbers = MemoryContextAlloc(cache->search_context,
 											 sizeof *numbers * BATCH_MAX_ROWS);
 	LakeVector	row_numbers = {.layout = VECTOR_I64, .values = numbers};
+	double		end = scan_counters(scan).rows_scanned + request->max_rows;
+	const ScanTask *previous = NULL;
+	bool		is_prefix = false;
 
 	columns[scan->binding.column_count] = &row_numbers;
-	while (request->source(scan))
+	while (!is_prefix && request->source(scan))
 	{
+		if (!isinf(end) && !extend_prefix(scan, scan->cursor.task != previous))
+			end = INFINITY;
+		previous = scan->cursor.task;
+		is_prefix = scan_counters(scan).rows_scanned >= end;
 		for (int i = 0; i < scan->binding.column_count; i++)
 			columns[i] = task_reader_column(scan->binding.reader, scan->binding.columns[i].input);
 		for (uint32 i = 0; scan->wants_tid && i < scan->cursor.batch.row_count; i++)
 			numbers[i] = pending_scan_first_row(scan) + scan->cursor.batch.first_position + i;
 		row_cache_add(cache->rows, columns, &scan->cursor.batch);
 	}
+	if (!is_prefix)
+		forget_prefix(scan->rescans);
 	row_cache_finish(cache->rows);
 }
 
@@ -369,15 +446,17 @@ rewind_unbound(LakeScan *scan)
 }
 
 /*
- * Binds the scan without its varying quals, and caches all rows.  "example" is
- * the current predicate of those quals, whose equalities become the cache's keys.
+ * Binds the scan without its varying quals, and caches the rows that it finds among
+ * about max_rows.  "example" is the current predicate of those quals, whose
+ * equalities become the cache's keys.
  * Returns false if the rows cannot be cached; the caller must then bind again.
  */
 static bool
-fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source)
+fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source, double max_rows)
 {
 	ScanCache  *cache;
 
+	forget_prefix(scan->rescans);
 	rewind_unbound(scan);
 	scan->omits_varying = true;
 	scan_bind(scan);
@@ -393,12 +472,15 @@ fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source)
 	cache->rows = row_cache_create(lake_arena_create(lake_arena_of(scan->binding.context),
 													 "lake row cache"),
 								   &cache->schema, example, get_hash_memory_limit());
-	if (!lake_try_data(copy_rows, &(CopyRequest) {scan, cache, source}))
+	if (!lake_try_data(copy_rows, &(CopyRequest) {scan, cache, source, max_rows}))
 		return false;
 	describe_cache(scan, cache->rows);
 	for (int i = 0; i < scan->qual_count; i++)
 		scan->quals[i].is_local &= !scan->quals[i].is_varying;
+	if (scan->binding.queue != NULL)
+		split_queue_clear(scan->binding.queue);
 	scan->binding.queue = NULL;
+	scan->cursor.in_task = false;
 	scan_rebind_columns(scan);
 	scan->binding.cached = cache;
 	return true;
@@ -409,11 +491,22 @@ consider_filling(LakeScan *scan, ScanBatchSource source)
 {
 	ScanRescans *rescans = scan->rescans;
 	ScanTopN   *top_n = scan->top_n;
+	double		max_rows = INFINITY;
+	double		work = rescans->fill_work;
 	MemoryContext context;
 	const Predicate *example;
 
-	if (rescans->is_disabled || rescans->fill_work == 0 ||
-		rescans->weighted_work < rescans->fill_work * rescans->threshold)
+	if (rescans->is_disabled || rescans->fill_work == 0)
+		return;
+	if (rescans->prefix_rows < rescans->table_rows / 2)
+	{
+		/* A prefix also costs what a pass needs to get its first rows. */
+		double		start_work = PREFIX_MARGIN * rescans->work / rescans->passes;
+
+		max_rows = rescans->prefix_rows;
+		work = start_work + work * max_rows / rescans->table_rows;
+	}
+	if (rescans->weighted_work < work * rescans->threshold)
 		return;
 	context = AllocSetContextCreate(scan->context, "lake cache keys", ALLOCSET_SMALL_SIZES);
 	example = scan_translate_quals(scan, context, true, NULL);
@@ -427,7 +520,7 @@ consider_filling(LakeScan *scan, ScanBatchSource source)
 			top_n->files = NULL;
 		}
 		scan->top_n = NULL;
-		rescans->is_disabled = !fill_cache(scan, example, source);
+		rescans->is_disabled = !fill_cache(scan, example, source, max_rows);
 		scan->top_n = top_n;
 		if (rescans->is_disabled)
 		{
@@ -527,6 +620,39 @@ scan_cache_begin_rows(LakeScan *scan)
 	task_reader_filter_rows(scan->binding.reader, scan->binding.cached->predicate);
 	scan->cursor.in_task = true;
 	return true;
+}
+
+bool
+scan_cache_resume_in_files(LakeScan *scan)
+{
+	ScanRescans *rescans = scan->rescans;
+
+	if (rescans->prefix == NIL)
+		return false;
+	rescans->is_resumed = true;
+	rescans->prefix_rows *= PREFIX_GROWTH;
+	rewind_unbound(scan);
+	scan_bind(scan);
+	begin_pass(scan);
+	return true;
+}
+
+int64
+scan_cache_first_unread(LakeScan *scan, const ScanTask *task)
+{
+	if (scan->rescans == NULL || !scan->rescans->is_resumed || task == NULL)
+		return 0;
+	foreach_ptr(CachedFile, file, scan->rescans->prefix)
+	{
+		int64		end = file->end;
+
+		if (end == 0 || strcmp(file->path, task->path) != 0)
+			continue;
+		/* A table can list a file twice. */
+		file->end = 0;
+		return end;
+	}
+	return 0;
 }
 
 uint64

@@ -29,6 +29,18 @@ extern bool scan_cache_prepare(LakeScan *scan, ScanBatchSource source);
  */
 extern bool scan_cache_begin_rows(LakeScan *scan);
 
+/*
+ * After the last cached rows, returns false if the cache has the whole table.  Otherwise discards
+ * it, and binds the scan to continue in the files.
+ */
+extern bool scan_cache_resume_in_files(LakeScan *scan);
+
+/*
+ * Returns the position of the first row of a task, which may be NULL, that the current pass has not
+ * already read from a cache.  Call this once for each task.
+ */
+extern int64 scan_cache_first_unread(LakeScan *scan, const ScanTask *task);
+
 /* Returns to the first of those rows. */
 extern void scan_cache_repeat_search(LakeScan *scan);
 

@@ -137,6 +137,8 @@ typedef struct ScanCursor
 {
 	MemoryContext context;		/* Datums of the current run */
 	int			next_task;
+	const ScanTask *task;		/* of the current split, or NULL */
+	int64		first_wanted;	/* position in it; earlier rows are dropped */
 	bool		in_task;
 	LakeBatch	batch;
 	uint32		run_first;		/* the run's first row in the selection */
