@@ -273,6 +273,8 @@ SELECT FROM lake.rest_request('DELETE', '/v1/namespaces/public/tables/t');
 \! rm "$LAKE_WORK"/rest_commits/public/t-*/metadata/*.json
 DELETE FROM lake.table_directories;
 SELECT post('namespaces/public/tables/t', body::jsonb) FROM unnest(ARRAY[:'with_null', :'too_early', :'valid']) body;
+-- The directory was not empty, so it is not recorded as the table's origin.
+SELECT count(*) FROM lake.table_directories WHERE table_name = meta('table-uuid') #>> '{}';
 
 -- A request that arrives twice succeeds, and has no further effect.
 SELECT post('namespaces/public/tables/t', :'valid');

@@ -253,22 +253,59 @@ CALL clean();
 CREATE FOREIGN TABLE revived () SERVER needed_files OPTIONS (schema_changes 'lake', managed 'true');
 SELECT is_intact('revived'), id FROM revived;
 
--- Registering any version of a purged table cancels the purge, in any catalog.  A new table in the
--- same directory does not, and neither does a copy elsewhere.
+-- Registering the last version of a purged table cancels the purge, in any catalog.  An earlier
+-- version is refused, even in a former directory, and so is a purge that is due.  A new table in
+-- the same directory is unaffected, and so is a copy elsewhere.
 CALL busy_table('purged');
-SELECT metadata_file('purged') AS earlier \gset
+SELECT metadata_file('purged') AS earlier, directory('purged') AS purged \gset
+SELECT FROM lake.set_properties('purged', jsonb_build_object('write.metadata.path', :'purged' || '/moved'));
 INSERT INTO purged VALUES (2);
-SELECT metadata_file('purged') AS last, directory('purged') AS purged \gset
+SELECT metadata_file('purged') AS last \gset
 DROP TABLE purged;
-CREATE FUNCTION cancels(location text) RETURNS boolean LANGUAGE plpgsql AS $$
+CREATE FUNCTION cancels(location text) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
   INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 't', location);
   RAISE '%', NOT EXISTS (SELECT FROM lake.deletion_queue WHERE table_name = 'purged' AND kind = 'data');
-EXCEPTION WHEN raise_exception THEN RETURN SQLERRM;
+EXCEPTION WHEN OTHERS THEN RETURN CASE SQLSTATE WHEN 'P0001' THEN SQLERRM ELSE SQLSTATE END;
 END $$;
-SELECT cancels(location) FROM unnest(ARRAY[:'last', :'earlier', 'file://' || :'last', '/copy' || :'last',
-  :'purged' || '/metadata/00000-new.metadata.json', '']) location;
+BEGIN;
+SET LOCAL lakefdw.deletion_delay = '1h';
+SELECT cancels(location) FROM unnest(ARRAY[:'last', 'file://' || :'last', :'earlier', '/copy' || :'last',
+  :'purged' || '/moved/00000-new.metadata.json', '']) location;
+COMMIT;
+SELECT cancels(:'last');
 CALL clean();
+
+-- A copy that another catalog reads through a path_map does not keep the original's files.
+CALL busy_table('original');
+SELECT metadata_file('original') AS last, directory('original') AS original \gset
+\set map :original=:original-copy
+CREATE SERVER needed_copy FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'warehouse', catalog_name 'needed_copy', path_map :'map');
+INSERT INTO lake.iceberg_tables VALUES ('needed_copy', 'n', 'original', :'last');
+DROP TABLE original;
+CALL clean();
+SELECT count(*) FROM files_in(:'original');
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_copy';
+DROP SERVER needed_copy;
+
+-- Nothing is deleted while two entries of other names have the table.
+CALL busy_table('twice');
+SELECT metadata_file('twice') AS earlier, directory('twice') AS twice, file_path AS data
+FROM lake.files('twice') \gset
+TRUNCATE twice;
+SELECT FROM lake.expire_snapshots('twice', now());
+SELECT metadata_file('twice') AS last \gset
+DROP FOREIGN TABLE twice;
+SELECT FROM lake.drop_table('needed_files', 'needed_files.twice');
+INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 'twice', :'last'), ('third', 'n', 'twice', :'earlier');
+CALL clean(NULL) \gset
+SELECT :remaining > 0, (pg_stat_file(:'data', true)).size > 0;
+DELETE FROM lake.iceberg_tables WHERE (catalog_name, table_name) = ('third', 'twice');
+CALL clean();
+DELETE FROM lake.iceberg_tables WHERE table_name = 'twice';
+\setenv TWICE :twice
+\! rm -r "$TWICE"
 
 -- It has moved a table to another catalog, at a version whose snapshot had expired.
 CALL busy_table('handed');

@@ -321,7 +321,9 @@ SELECT FROM lake.register_table('lake', 'n.d', earlier('d'));
 SELECT kept FROM lake.process_deletions();
 TABLE d;
 SELECT lake.drop_table('lake', 'n.d', purge => true);
-INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 'd', earlier('d'));
+-- An INSERT with the location would be refused.
+INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 'd');
+UPDATE lake.iceberg_tables SET metadata_location = earlier('d') WHERE metadata_location IS NULL;
 TABLE process;
 TABLE d;
 SELECT count(*) FROM lake.deletion_queue;

@@ -156,7 +156,12 @@ confine_new_table(CleanupTable *table, const LakeTable *version)
 	for (int i = 0; i < named->count; i++)
 		paths = add_directory(paths, named->locations[i]);
 	record_paths(table->server, named->metadata, paths);
-	if (version->uuid != NULL)
+
+	/*
+	 * Other catalogs can reuse a directory in which a dropped table has left
+	 * files.
+	 */
+	if (version->uuid != NULL && catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION))
 		record_paths(table->server, version->uuid, owned_directories(table));
 }
 

@@ -17,7 +17,7 @@ extern void confine_new_table(CleanupTable *table, const LakeTable *version);
 /* Did this database create the table in this canonical directory, which was empty until then? */
 extern bool confine_is_origin(const CleanupTable *table, const char *directory);
 
-/* Deletes the record of that, once the table has been purged. */
+/* Deletes the record of that, after a purge or if the directory is not known to have been empty. */
 extern void confine_forget_origin(const CleanupTable *table);
 
 /* Lets a new managed table read the files of the source's snapshot with this manifest list. */

@@ -163,14 +163,20 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 }
 
 bool
-deletion_queue_add_last(DeletionQueue *queue, const char *location)
+deletion_queue_add_purged(DeletionQueue *queue, const char *location, int64 size, bool is_last)
 {
 	bool		is_added;
 
+	/*
+	 * With is_redundant set, the index tells these rows from those of other
+	 * files.
+	 */
+	queue->values[QUEUE_IS_REDUNDANT] = BoolGetDatum(false);
+	queue->nulls[QUEUE_IS_REDUNDANT] = false;
 	queue->values[QUEUE_WRITTEN_AT] = TimestampTzGetDatum(LAST_VERSION_MARK);
-	queue->nulls[QUEUE_WRITTEN_AT] = false;
-	is_added = deletion_queue_add(queue, TABLE_FILE_METADATA, location, -1);
-	queue->nulls[QUEUE_WRITTEN_AT] = true;
+	queue->nulls[QUEUE_WRITTEN_AT] = !is_last;
+	is_added = deletion_queue_add(queue, TABLE_FILE_METADATA, location, size);
+	queue->nulls[QUEUE_IS_REDUNDANT] = queue->nulls[QUEUE_WRITTEN_AT] = true;
 	return is_added;
 }
 
@@ -552,21 +558,28 @@ deletion_queue_recover(const CleanupTable *table)
 		deletion_queue_cancel(table->version->uuid, recovery.dropped_at);
 }
 
-static const char *
-comparable_directory(const char *location)
+/* Returns a table's queued metadata file with this comparable location, or NULL. */
+static QueuedFile *
+find_version(const char *table_uuid, const char *location)
 {
-	LakeArena  *arena = lake_current_arena();
+	List	   *versions = list_concat(deletion_queue_versions(table_uuid, false, SIZE_MAX),
+									   deletion_queue_versions(table_uuid, true, SIZE_MAX));
 
-	return location_comparable(arena, location_parent(arena, location));
+	foreach_ptr(QueuedFile, version, versions)
+	{
+		if (strcmp(location_comparable(lake_current_arena(), version->path), location) == 0)
+			return version;
+	}
+	return NULL;
 }
 
-List *
-deletion_queue_find_purges(const char *metadata_location)
+QueuedFile *
+deletion_queue_find_purged(const char *metadata_location)
 {
-	const char *directory = comparable_directory(metadata_location);
+	const char *location = location_comparable(lake_current_arena(), metadata_location);
 	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
 	Oid			index = get_relname_relid("deletion_queue_written", RelationGetNamespace(rel));
-	List	   *purges = NIL;
+	QueuedFile *found = NULL;
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	row;
@@ -574,15 +587,17 @@ deletion_queue_find_purges(const char *metadata_location)
 	ScanKeyInit(&key, QUEUE_WRITTEN_AT + 1, BTEqualStrategyNumber, F_TIMESTAMPTZ_EQ,
 				TimestampTzGetDatum(LAST_VERSION_MARK));
 	scan = systable_beginscan(rel, index, OidIsValid(index), NULL, 1, &key);
-	while ((row = systable_getnext(scan)) != NULL)
+	while (found == NULL && (row = systable_getnext(scan)) != NULL)
 	{
 		QueuedFile *last = deletion_queue_decode(rel, heap_copytuple(row));
 
 		CHECK_FOR_INTERRUPTS();
-		if (strcmp(comparable_directory(last->path), directory) == 0)
-			purges = lappend(purges, last);
+		if (strcmp(location_comparable(lake_current_arena(), last->path), location) == 0)
+			found = last;
+		else
+			found = find_version(last->uuid, location);
 	}
 	systable_endscan(scan);
 	table_close(rel, NoLock);
-	return purges;
+	return found;
 }

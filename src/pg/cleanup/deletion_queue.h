@@ -28,7 +28,7 @@ typedef struct QueuedFile
 	TimestampTz written_at;		/* DT_NOBEGIN if unknown */
 	bool		is_by_path;		/* is the table its own catalog? */
 	bool		is_in_log;		/* of such a table? */
-	bool		is_last_version;	/* see deletion_queue_add_last() */
+	bool		is_last_version;	/* see deletion_queue_add_purged() */
 	bool		is_redundant;	/* see redundant_metadata.c */
 	XLogRecPtr	lsn;
 } QueuedFile;
@@ -60,10 +60,11 @@ extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogE
 										int64 size, bool is_redundant);
 
 /*
- * Likewise for the metadata file that is current when its table is dropped.  The row says so,
+ * Likewise for a metadata file of a table that is being purged.  The row of the last one says so,
  * because the tags of that version can still claim the table's files.
  */
-extern bool deletion_queue_add_last(DeletionQueue *queue, const char *location);
+extern bool deletion_queue_add_purged(DeletionQueue *queue, const char *location, int64 size,
+									  bool is_last);
 
 /* Queues a data file with the table and the directory of another row.  Its delay begins now. */
 extern void deletion_queue_add_beside(const QueuedFile *other, const char *path, int64 size);
@@ -106,10 +107,10 @@ extern void deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at)
 extern void deletion_queue_recover(const CleanupTable *table);
 
 /*
- * Returns a palloc'd list of the QueuedFiles that are the last versions of purged tables, and lie
- * in the directory of a metadata file.  Its location is in UTF-8, and can have any scheme.
+ * Returns the palloc'd row of a metadata file if its table has been purged, or else NULL.  The
+ * location is in UTF-8, and can have any scheme.  Reads only the rows of purged tables' versions.
  */
-extern List *deletion_queue_find_purges(const char *metadata_location);
+extern QueuedFile *deletion_queue_find_purged(const char *metadata_location);
 
 typedef struct DeletionHorizon
 {

@@ -97,36 +97,30 @@ ownership_lock_adoption(const char *uuid)
 	}
 }
 
-typedef struct NameSearch
-{
-	const char *name;
-	bool		is_found;
-} NameSearch;
-
-/* QueueVisitor */
-static void
-find_name(void *arg, const QueuedFile *file)
-{
-	NameSearch *search = arg;
-
-	search->is_found |= strcmp(location_name(file->path), search->name) == 0;
-}
-
-/* A new table can have the directory of a purged one, but not the names of its files. */
+/*
+ * An earlier version can lack the tag of a clone, and after the delay some files may be gone.  Only
+ * a function that can read the table's files could tell.
+ */
 void
 ownership_cancel_purge(const char *metadata_location)
 {
-	foreach_ptr(const QueuedFile, last, deletion_queue_find_purges(metadata_location))
-	{
-		NameSearch	search = {location_name(metadata_location)};
+	const QueuedFile *version = deletion_queue_find_purged(metadata_location);
 
-		deletion_queue_visit(last->uuid, find_name, &search);
-		if (!search.is_found)
-			continue;
-		ownership_lock_adoption(last->uuid);
-		deletion_queue_cancel(last->uuid, last->queued_at);
-		CommandCounterIncrement();
-	}
+	if (version == NULL)
+		return;
+	if (!version->is_last_version || version->queued_at <= deletion_horizon().cutoff)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("metadata file \"%s\" is queued for deletion",
+					   name_from_lake(metadata_location)),
+				errdetail("Another engine can register only the last version of a purged table, and only within lakefdw.deletion_delay."),
+				errhint("Recover the table with lake.undrop_table() or lake.register_table() first."));
+
+	/* Wait for any other transaction that is canceling the same purge. */
+	(void) LockAcquire(lock_tag(LOCK_TABLE, version->uuid), ExclusiveLock, false, false);
+	ownership_lock_adoption(version->uuid);
+	deletion_queue_cancel(version->uuid, version->queued_at);
+	CommandCounterIncrement();
 }
 
 bool

@@ -46,8 +46,9 @@ extern void ownership_lock_reuse(const char *uuid);
 extern void ownership_lock_adoption(const char *uuid);
 
 /*
- * Cancels the purge of a table that another engine is registering, if its metadata file, whose
- * location is in UTF-8, is queued.  Opens no file, and reads only the rows of purged tables.
+ * Cancels the purge of a table whose last version another engine is registering.  The location is
+ * in UTF-8.  Raises 55000 for an earlier version of a purged table, or if the purge is due.  Opens
+ * no file.
  */
 extern void ownership_cancel_purge(const char *metadata_location);
 

@@ -84,6 +84,7 @@ static void
 search_hosted(const CleanupTable *queued, HostedEntries *entries, Candidate *candidate)
 {
 	List	   *found;
+	bool		is_found = false;
 
 	if (candidate->version != NULL &&
 		is_queued_directory(queued, location_parent(lake_current_arena(),
@@ -94,13 +95,15 @@ search_hosted(const CleanupTable *queued, HostedEntries *entries, Candidate *can
 	{
 		if (!is_queued_directory(queued, entry->directory))
 			continue;
-		if (!try_entry(queued, entry, candidate))
+
+		/* Of two entries, each could need files that the other does not. */
+		if (is_found || !try_entry(queued, entry, candidate))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_IN_USE),
 					errmsg("the directory is in use by lake table \"%s.%s\"",
 						   name_from_lake(entry->ident.name_space),
 						   name_from_lake(entry->ident.name)));
-		return;
+		is_found = true;
 	}
 	for (int i = 0; candidate->version == NULL && i < list_length(found); i++)
 		(void) try_entry(queued, list_nth(found, i), candidate);

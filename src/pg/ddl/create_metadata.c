@@ -489,6 +489,13 @@ create_supplied_table(Relation rel, const CreateRequest *request, const Supplied
 	add_to_catalog(begin_creation(rel, request, &supplied->entry), request, supplied->updates);
 	placement_check_new(known, supplied->table->location, GetUserId());
 	confine_new_table(known, supplied->table);
+
+	/*
+	 * In a directory that the client has chosen, the files need not all be
+	 * this table's.
+	 */
+	if (supplied->has_files && !supplied->is_placed)
+		confine_forget_origin(known);
 	return known->uuid;
 }
 
