@@ -41,13 +41,6 @@ validate_bounds(const LakeType *type, KnownBounds *known)
 	bool		has_counts = bounds->value_count >= 0 &&
 		bounds->null_count >= 0;
 
-	/*
-	 * Iceberg's Java library compares UUIDs as pairs of signed integers when
-	 * merging row group bounds. The result can exclude stored values under
-	 * either signed or unsigned ordering.
-	 */
-	if (type->kind == LAKE_UUID)
-		bounds->has_lower = bounds->has_upper = false;
 	if (is_float && ((bounds->has_lower && isnan(bounds->lower.d)) ||
 					 (bounds->has_upper && isnan(bounds->upper.d))))
 		bounds->has_lower = bounds->has_upper = false;

@@ -34,7 +34,7 @@ typedef bool (*BoundsLookup) (void *arg, int32_t field_id,
 /*
  * Returns false only if the bounds prove that no row satisfies the normalized
  * predicate. arg is passed to lookup. NaN and signed zeros compare as in
- * PostgreSQL. Inverted bounds, NaN bounds and uuid bounds are ignored.
+ * PostgreSQL. Inverted bounds and NaN bounds are ignored.
  */
 extern bool predicate_may_match(const Predicate *predicate,
 								BoundsLookup lookup, void *arg);

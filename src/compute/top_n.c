@@ -44,13 +44,12 @@ compare(const TopNOrder *order, const LakeValue *a, const LakeValue *b)
 
 /* ---- files and row groups ---- */
 
-/* As in predicate_may_match(), inverted bounds and those of UUIDs are ignored. */
+/* As in predicate_may_match(), inverted bounds are ignored. */
 static bool
 has_reliable_bounds(const LakeType *type, const LakeBounds *bounds)
 {
-	return type->kind != LAKE_UUID &&
-		!(bounds->has_lower && bounds->has_upper &&
-		  lake_value_compare(type, &bounds->lower, &bounds->upper) > 0);
+	return !bounds->has_lower || !bounds->has_upper ||
+		lake_value_compare(type, &bounds->lower, &bounds->upper) <= 0;
 }
 
 void

@@ -143,7 +143,8 @@ partition_find_contradiction(LakeArena *arena, ObjectStore *store, const LakeTab
 		if (field->source_type == NULL || field->result_type == NULL || kind == TRANSFORM_VOID ||
 			kind == TRANSFORM_UNKNOWN)
 			continue;
-		has_metrics = manifest_reader_bounds(reader, field->source_id, field->source_type, &bounds);
+		has_metrics = manifest_reader_recorded_bounds(reader, field->source_id, field->source_type,
+													  &bounds);
 		if (has_metrics && !fits(field, &bounds, &task.partition[i]))
 			return field;
 		if ((has_metrics && bounds.has_lower && bounds.has_upper) || kind == TRANSFORM_IDENTITY ||

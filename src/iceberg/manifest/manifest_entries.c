@@ -68,7 +68,7 @@ static const FieldInfo field_info[FIELD_COUNT] =
 	[FIELD_KEY_METADATA] =
 	{2, {DATA_FILE_ID, 131}, "key_metadata", ENTRIES_METRICS},
 	[FIELD_SPLIT_OFFSETS] =
-	{2, {DATA_FILE_ID, 132}, "split_offsets", ENTRIES_METRICS},
+	{2, {DATA_FILE_ID, 132}, "split_offsets", ENTRIES_SPLITS},
 	[FIELD_EQUALITY_IDS] =
 	{2, {DATA_FILE_ID, 135}, "equality_ids", ENTRIES_DELETE_SCOPE},
 	[FIELD_SORT_ORDER_ID] =
@@ -196,7 +196,7 @@ entry_iterator_open(LakeArena *arena, const LakeTable *table, ObjectStore *store
 	AvroReader *avro = avro_field_open(arena, store, manifest->path,
 									   manifest->length, AVRO_MANIFEST);
 	int			flags = ENTRIES_DELETED | ENTRIES_FILE |
-		(metrics ? ENTRIES_DELETE_SCOPE | ENTRIES_METRICS : 0);
+		(metrics ? ENTRIES_DELETE_SCOPE | ENTRIES_SPLITS | ENTRIES_METRICS : 0);
 	EntryIterator *iter = entry_iterator_create(arena, store, avro, manifest, flags);
 
 	(void) entry_iterator_project_partition(iter, arena, arena, table);
@@ -382,8 +382,6 @@ read_metric_fields(EntryIterator *iter)
 	for (int i = 0; i < METRIC_COUNT; i++)
 		read_metrics(iter, (MetricKind) i);
 	entry->key_metadata = bytes_field(iter, FIELD_KEY_METADATA);
-	entry->split_offsets = read_list(iter, FIELD_SPLIT_OFFSETS,
-									 &iter->split_offsets);
 	entry->sort_order_id = int_field(iter, FIELD_SORT_ORDER_ID, ICEBERG_NONE);
 	if (entry->sort_order_id != ICEBERG_NONE &&
 		(entry->sort_order_id < INT32_MIN || entry->sort_order_id > INT32_MAX))
@@ -456,6 +454,8 @@ read_entry(EntryIterator *iter)
 		read_file_fields(iter);
 	if (iter->flags & ENTRIES_DELETE_SCOPE)
 		read_delete_scope(iter);
+	if (iter->flags & ENTRIES_SPLITS)
+		iter->entry.split_offsets = read_list(iter, FIELD_SPLIT_OFFSETS, &iter->split_offsets);
 	if (iter->flags & ENTRIES_METRICS)
 		read_metric_fields(iter);
 	return true;

@@ -25,7 +25,8 @@ typedef struct EntryIterator EntryIterator;
 #define ENTRIES_DELETED			0x01	/* also return deleted entries */
 #define ENTRIES_FILE			0x02	/* format, sizes, inherited fields */
 #define ENTRIES_DELETE_SCOPE	0x04	/* equality IDs, referenced file, blob */
-#define ENTRIES_METRICS			0x08	/* all other fields, including maps */
+#define ENTRIES_SPLITS			0x08	/* split offsets */
+#define ENTRIES_METRICS			0x10	/* all other fields, including maps */
 
 /*
  * Creates an iterator in arena over a manifest from avro_field_open().

@@ -12,6 +12,7 @@
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/metadata/iceberg_table.h"
+#include "table/file_name.h"
 
 typedef struct ColumnSlots
 {
@@ -23,6 +24,7 @@ struct ManifestReader
 {
 	EntryIterator *entries;
 	const LakePartitionSpec *spec;
+	const IcebergEntry *current;
 	int64_t		record_count;	/* of the current entry */
 	bool		has_deletes;	/* according to the list or the header */
 	ColumnSlots path_column;	/* bounds of file_path, if has_deletes */
@@ -58,9 +60,14 @@ manifest_reader_open(LakeArena *arena, LakeArena *spec_arena,
 	ManifestReader *reader = lake_alloc(arena, sizeof *reader);
 	AvroReader *avro = avro_field_open(arena, store, manifest->path,
 									   manifest->length, AVRO_MANIFEST);
+	int			flags = ENTRIES_FILE | ENTRIES_DELETE_SCOPE;
 
-	reader->entries = entry_iterator_create(arena, store, avro, manifest,
-											ENTRIES_FILE | ENTRIES_DELETE_SCOPE);
+	for (int i = 0; i < column_count; i++)
+	{
+		if (columns[i].type->kind == LAKE_UUID)
+			flags |= ENTRIES_SPLITS;	/* for has_unsigned_bounds() */
+	}
+	reader->entries = entry_iterator_create(arena, store, avro, manifest, flags);
 	reader->spec = entry_iterator_project_partition(reader->entries, arena,
 													spec_arena, table);
 	reader->column_count = column_count;
@@ -138,6 +145,7 @@ manifest_reader_next(ManifestReader *reader, ManifestEntry *entry)
 	if (from == NULL)
 		return false;
 	check_entry(reader, from);
+	reader->current = from;
 	/* Imports of old tables wrote negative counts to mean unknown. */
 	reader->record_count = from->record_count < 0 ? -1 : from->record_count;
 
@@ -246,10 +254,9 @@ counts_are_consistent(const LakeBounds *bounds, int64_t record_count)
 }
 
 bool
-manifest_reader_bounds(void *arg, int32_t field_id, const LakeType *type,
-					   LakeBounds *bounds)
+manifest_reader_recorded_bounds(const ManifestReader *reader, int32_t field_id,
+								const LakeType *type, LakeBounds *bounds)
 {
-	const ManifestReader *reader = arg;
 	const ColumnSlots *column = reader->columns;
 
 	for (int i = 0; i < reader->column_count; i++, column++)
@@ -279,4 +286,34 @@ manifest_reader_bounds(void *arg, int32_t field_id, const LakeType *type,
 		return true;
 	}
 	return false;
+}
+
+/*
+ * Are the entry's UUID bounds known to be in the order of their bytes?
+ *
+ * Iceberg's Java library merges the bounds of row groups as pairs of signed integers.  For row
+ * groups from 10... to 90... and from 20... to 30..., it records 10... to 30..., which looks valid
+ * and is wrong in either order.  So we use only the bounds that we have computed.
+ *
+ * The evidence must be in the entry, which other engines copy unchanged when they rewrite
+ * manifests.  The file's name shows who wrote it, and their compaction chooses new names.  Java's
+ * add_files and migrate keep the name and compute the bounds again, but record no split offsets.
+ */
+static bool
+has_unsigned_bounds(const IcebergEntry *entry)
+{
+	return file_name_is_ours(entry->path) && entry->split_offsets.count > 0;
+}
+
+bool
+manifest_reader_bounds(void *arg, int32_t field_id, const LakeType *type,
+					   LakeBounds *bounds)
+{
+	const ManifestReader *reader = arg;
+
+	if (!manifest_reader_recorded_bounds(reader, field_id, type, bounds))
+		return false;
+	if (type->kind == LAKE_UUID && !has_unsigned_bounds(reader->current))
+		bounds->has_lower = bounds->has_upper = false;
+	return true;
 }

@@ -81,10 +81,15 @@ extern LakeValue *manifest_reader_partition(const ManifestReader *reader,
 
 /*
  * A BoundsLookup for the current entry; arg is the reader.  Returns false for
- * a column that was not passed to manifest_reader_open().
+ * a column that was not passed to manifest_reader_open().  UUID bounds are
+ * unknown unless lakefdw has written the file.
  */
 extern bool manifest_reader_bounds(void *arg, int32_t field_id,
 								   const LakeType *type, LakeBounds *bounds);
+
+/* Likewise, but keeps all UUID bounds.  They are values of the file, if not its extremes. */
+extern bool manifest_reader_recorded_bounds(const ManifestReader *reader, int32_t field_id,
+											const LakeType *type, LakeBounds *bounds);
 
 /*
  * Decodes serialized lower and upper bounds (Iceberg spec, Appendix D) into

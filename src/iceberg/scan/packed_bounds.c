@@ -74,20 +74,13 @@ value_size(const LakeType *type)
 		case LAKE_DECIMAL:
 			return sizeof(LakeInt128);
 		case LAKE_STRING:
+		case LAKE_UUID:
 		case LAKE_FIXED:
 		case LAKE_BINARY:
 			return sizeof(LakeBytes);
 		default:
-			/* This includes UUIDs, whose bounds pruning does not trust. */
 			return 0;
 	}
-}
-
-static bool
-is_bytes(const LakeType *type)
-{
-	return type->kind == LAKE_STRING || type->kind == LAKE_FIXED ||
-		type->kind == LAKE_BINARY;
 }
 
 static uint8_t
@@ -215,7 +208,7 @@ packed_bounds_add(PackedBounds *packed, const LakeBounds *bounds)
 		facts |= bounds->has_lower ? FACT_LOWER : 0;
 		facts |= bounds->has_upper ? FACT_UPPER : 0;
 	}
-	if (is_bytes(&packed->type))
+	if (lake_type_has_bytes(&packed->type))
 	{
 		if (bounds->has_lower)
 			lower.bytes = bytes_pool_copy(&packed->pool, lower.bytes);

@@ -220,6 +220,9 @@ summary_bounds(void *arg, int32_t field_id, const LakeType *type,
 		summary->has_null || summary->lower.data == NULL ? -1 : 0;
 	bounds->nan_count = value_form(type) == VALUE_FLOAT && summary->has_nan ? -1 : 0;
 	bounds_set(bounds, type, summary->lower, summary->upper);
+	/* Iceberg's Java library orders the UUIDs of a summary as signed numbers. */
+	if (type->kind == LAKE_UUID)
+		bounds->has_lower = bounds->has_upper = false;
 	return true;
 }
 

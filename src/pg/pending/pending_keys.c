@@ -38,6 +38,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/change_plan.h"
+#include "table/file_name.h"
 #include "table/history.h"
 #include "table/segment.h"
 
@@ -236,7 +237,8 @@ static _Noreturn void
 throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
 				const char *path)
 {
-	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
+	const char *ours = psprintf(LAKE_FILE_PREFIX "%016llx-",
+								(unsigned long long) GetSystemIdentifier());
 
 	if (keys->is_retryable || (path != NULL && strstr(path, ours) == NULL))
 		pending_keys_throw(log, head);

@@ -30,6 +30,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
+#include "table/file_name.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
 
@@ -45,7 +46,7 @@ pending_make_prefix(void)
 
 	if (!pg_strong_random(&random, sizeof random))
 		elog(ERROR, "could not generate a random number");
-	return psprintf("lakefdw-%016llx-%llu-%016llx",
+	return psprintf(LAKE_FILE_PREFIX "%016llx-%llu-%016llx",
 					(unsigned long long) GetSystemIdentifier(),
 					(unsigned long long) MyProcPid << 32 | compat_local_xid(MyProc),
 					(unsigned long long) random);

@@ -164,7 +164,6 @@ may_match(LakeArena *arena, const LakeType *type, PredicateOp op,
 
 static const LakeType double_type = {.kind = LAKE_DOUBLE};
 static const LakeType string_type = {.kind = LAKE_STRING};
-static const LakeType uuid_type = {.kind = LAKE_UUID};
 
 #define NUMBER(n)	((LakeValue) {.d = (n)})
 #define TEXT(s)		((LakeValue) {.bytes = {(const uint8_t *) (s), strlen(s)}})
@@ -214,19 +213,12 @@ unknown_or_unreliable_bounds_do_not_prune(LakeArena *arena)
 		.value_count = 5, .has_lower = true, .has_upper = true,
 		.lower = TEXT("z"), .upper = TEXT("a")
 	};
-	LakeBounds	uuids = {
-		.value_count = 5, .has_lower = true, .has_upper = true,
-		.lower = TEXT("0000000000000000"), .upper = TEXT("1111111111111111")
-	};
 
 	for (PredicateOp op = PREDICATE_IS_NULL; op <= PREDICATE_NOT_LIKE; op++)
 	{
 		CHECK(may_match(arena, &string_type, op, TEXT("m_"), unknown));
 		if (op != PREDICATE_IS_NULL)
 			CHECK(may_match(arena, &string_type, op, TEXT("m_"), inverted));
-		if (op >= PREDICATE_EQ && op <= PREDICATE_GE)
-			CHECK(may_match(arena, &uuid_type, op, TEXT("2222222222222222"),
-							uuids));
 	}
 }
 
