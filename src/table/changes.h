@@ -236,13 +236,24 @@ typedef enum MetricsMode
 	METRICS_FULL
 } MetricsMode;
 
+/* What a table's properties say about the Bloom filters of a column */
+typedef enum BloomMode
+{
+	BLOOM_DEFAULT,				/* only for a key whose values are out of
+								 * order */
+	BLOOM_ALWAYS,
+	BLOOM_NEVER
+} BloomMode;
+
+#define BLOOM_ENABLED_PROPERTY "write.parquet.bloom-filter-enabled.column."
+
 typedef struct ColumnWriteOptions
 {
 	int32_t		field_id;		/* a primitive at any depth; must be first */
 	MetricsMode metrics;
 	int			width;			/* bound length for METRICS_TRUNCATE */
-	bool		bloom;
-	double		bloom_fpp;
+	BloomMode	bloom;
+	double		bloom_fpp;		/* 0 for the default */
 } ColumnWriteOptions;
 
 /* The constraints that a lake table itself declares.  A format embeds this in its own state. */
@@ -319,7 +330,7 @@ struct WriteOptions
 	size_t		page_bytes;
 	uint32_t	page_rows;
 	size_t		dictionary_bytes;
-	size_t		bloom_max_bytes;
+	size_t		bloom_max_bytes;	/* 0 for the default */
 	uint64_t	target_file_bytes;
 	LakeCodec	delete_codec;
 	int32_t		delete_level;
@@ -327,6 +338,13 @@ struct WriteOptions
 	bool		deletes_by_file;	/* write.delete.granularity = file */
 	int			column_count;
 	const ColumnWriteOptions *columns;	/* ascending by field id */
+
+	/*
+	 * The ids in "schema" of columns by which rows are looked up.  Formats
+	 * leave these to their caller.
+	 */
+	int			key_count;
+	const int32_t *key_ids;
 	/* write.{delete,update,merge}.{mode,isolation-level} */
 	ChangeMode	delete_mode;
 	ChangeMode	update_mode;

@@ -111,4 +111,15 @@ value_compare_bytes(LakeBytes a, LakeBytes b)
 	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
 }
 
+/*
+ * Do the bounds of some UUIDs differ in their first bit?  Iceberg's Java library compares UUIDs as
+ * signed numbers, so it takes such a range for empty, and skips rows that match.  Writers
+ * therefore omit these bounds.  Random UUIDs have them, and could skip little by them anyway.
+ */
+static inline bool
+uuid_bounds_change_sign(LakeBytes lower, LakeBytes upper)
+{
+	return ((lower.data[0] ^ upper.data[0]) & 0x80) != 0;
+}
+
 #endif							/* LAKE_VALUE_H */

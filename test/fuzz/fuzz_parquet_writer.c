@@ -220,15 +220,14 @@ run(LakeArena *arena, const uint8_t *head, Input *input)
 	static const LakeCodec codecs[] = {
 		CODEC_NONE, CODEC_SNAPPY, CODEC_GZIP, CODEC_LZ4_RAW, CODEC_ZSTD
 	};
-	bool		bloom[MAX_LEAVES];
+	ParquetBloomOptions bloom[MAX_LEAVES];
 	ParquetWriterOptions options = {
 		.codec = codecs[head[4] % 5], .level = CODEC_DEFAULT_LEVEL,
 		.row_group_bytes = 1u << head[5] % 20,
 		.page_bytes = 1u << head[6] % 20,
 		.dictionary_bytes = head[7] % 20 == 0 ? 0 : 1u << head[7] % 20,
 		.page_rows = head[8], .created_by = "lakefdw version 0.0.0",
-		.bloom = head[9] % 2 == 0 ? bloom : NULL, .bloom_fpp = 0.01,
-		.bloom_max_bytes = 1u << head[9] % 16
+		.bloom = head[9] % 2 == 0 ? bloom : NULL
 	};
 	RandomTable *table = random_table_create(arena, head[0] * 256u + head[1],
 											 1 + head[2] % 4, head[3] % 4);
@@ -238,7 +237,8 @@ run(LakeArena *arena, const uint8_t *head, Input *input)
 	const ParquetFile *file;
 	const ParquetField *const *fields;
 
-	memset(bloom, true, sizeof bloom);
+	for (int i = 0; i < MAX_LEAVES; i++)
+		bloom[i] = (ParquetBloomOptions) {0.01, 1u << head[9] % 16, head[9] >= 128};
 	writer = parquet_writer_create(arena, &output->output, table->fields,
 								   table->field_count, &options);
 	for (int batch = 0; batch < BATCHES; batch++)

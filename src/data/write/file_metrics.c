@@ -55,6 +55,8 @@ void
 file_metrics_set_bounds(LakeArena *arena, ColumnMetrics *metrics, const LakeType *type,
 						const ColumnWriteOptions *options, LakeValue lower, LakeValue upper)
 {
+	if (type->kind == LAKE_UUID && uuid_bounds_change_sign(lower.bytes, upper.bytes))
+		return;
 	if (options->metrics == METRICS_FULL ||
 		lake_value_truncate_bound(arena, type, &lower, options->width, false,
 								  &lower))

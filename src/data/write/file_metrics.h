@@ -29,7 +29,10 @@ extern void file_metrics_set(LakeArena *arena, WrittenFile *file,
 							 const WriteOptions *write,
 							 const ParquetTotals *totals);
 
-/* Sets a column's bounds, in arena.  One that cannot be truncated is omitted. */
+/*
+ * Sets a column's bounds, in arena.  One that cannot be truncated is omitted, and so are those that
+ * uuid_bounds_change_sign() describes.
+ */
 extern void file_metrics_set_bounds(LakeArena *arena, ColumnMetrics *metrics,
 									const LakeType *type, const ColumnWriteOptions *options,
 									LakeValue lower, LakeValue upper);

@@ -14,29 +14,59 @@
 #include "io/uncommitted_files.h"
 #include "runtime/array.h"
 
-/* Enables Bloom filters for the columns that are configured to have them. */
+/* Iceberg's defaults for the Bloom filters that a table property requests */
+static const ParquetBloomOptions requested_bloom = {.fpp = 0.01, .max_bytes = 1 << 20};
+
+/*
+ * A lookup by key probes a filter of every file, and reads the column wherever one errs.  The size
+ * limit suffices for a row group of 8 million keys.
+ */
+static const ParquetBloomOptions key_bloom = {
+	.fpp = 0.001, .max_bytes = 16 << 20, .unless_ordered = true
+};
+
+/* Requests Bloom filters for a column, which may be nested.  field_id is that of the files. */
+static void
+request_bloom(OpenFiles *set, ParquetBloomOptions *leaves, int32_t field_id, bool is_key)
+{
+	const WriteOptions *write = set->options.write;
+	const ColumnWriteOptions *column = write_options_column(write, field_id);
+	int			leaf = parquet_fields_leaf(set->fields, set->column_count, field_id);
+
+	if (column == NULL || column->bloom == BLOOM_NEVER || leaf < 0)
+		return;
+	leaves[leaf] = is_key ? key_bloom : requested_bloom;
+	if (column->bloom == BLOOM_ALWAYS)
+		leaves[leaf].unless_ordered = false;
+	if (column->bloom_fpp > 0)
+		leaves[leaf].fpp = column->bloom_fpp;
+	if (write->bloom_max_bytes > 0)
+		leaves[leaf].max_bytes = write->bloom_max_bytes;
+	set->parquet.bloom = leaves;
+}
+
+/* Enables Bloom filters for keys, and for the columns that are configured to have them. */
 static void
 set_bloom(OpenFiles *set, int leaf_count)
 {
 	const WriteOptions *write = set->options.write;
-	bool	   *bloom = lake_alloc_array(set->arena, (size_t) leaf_count + 1,
-										 sizeof *bloom);
+	const LakeSchema *stored = write->file_schema != NULL ? write->file_schema : write->schema;
+	ParquetBloomOptions *leaves = lake_alloc_array(set->arena, (size_t) leaf_count + 1,
+												   sizeof *leaves);
 
 	for (int i = 0; i < write->column_count; i++)
 	{
-		const ColumnWriteOptions *column = &write->columns[i];
-		int			leaf = !column->bloom ? -1 :
-			parquet_fields_leaf(set->fields, set->column_count,
-							column->field_id);
-
-		if (leaf < 0)
-			continue;
-		bloom[leaf] = true;
-		set->parquet.bloom = bloom;
-		/* The writer takes one false positive rate, so use the lowest. */
-		if (set->parquet.bloom_fpp == 0 ||
-			column->bloom_fpp < set->parquet.bloom_fpp)
-			set->parquet.bloom_fpp = column->bloom_fpp;
+		if (write->columns[i].bloom == BLOOM_ALWAYS)
+			request_bloom(set, leaves, write->columns[i].field_id, false);
+	}
+	for (int i = 0; i < write->key_count; i++)
+	{
+		lake_check_interrupts();
+		for (int j = 0; j < write->schema->field_count; j++)
+		{
+			if (write->schema->fields[j].id == write->key_ids[i])
+				request_bloom(set, leaves, stored->fields[j].id, true);
+		}
 	}
 }
 
@@ -54,7 +84,7 @@ set_parquet_options(OpenFiles *set)
 			.dictionary_bytes = write->dictionary_bytes,
 			.created_by = write->created_by,
 			.metadata_count = write->footer_entry.key == NULL ? 0 : 1,
-			.metadata = &write->footer_entry, .bloom_max_bytes = write->bloom_max_bytes
+			.metadata = &write->footer_entry
 	};
 }
 

@@ -113,29 +113,39 @@ locate(LakeArena *arena, const WriteOptions *options, const LakePartitionSpec *s
 	return buffer_cstring(&path);
 }
 
-/* Collects metrics for all leaves that can have bounds. */
-static void
-add_columns(const LakeField *fields, int count, LakeBuffer *columns)
+/* Delta Lake has no property for Bloom filters, so top-level columns use Iceberg's. */
+static BloomMode
+bloom_mode(LakeArena *arena, const DeltaDefinition *definition, const char *name)
 {
-	for (int i = 0; i < count; i++)
-	{
-		const LakeType *type = fields[i].type;
-		ColumnWriteOptions column = {fields[i].id, METRICS_TRUNCATE, STATS_STRING_LENGTH, false, 0};
+	const char *key = lake_printf(arena, BLOOM_ENABLED_PROPERTY "%s", name);
 
-		if (type->kind == LAKE_STRUCT)
-			add_columns(type->fields, type->field_count, columns);
-		else if (!lake_type_is_nested(type))
-			buffer_append(columns, &column, sizeof column);
-	}
+	if (properties_get(definition->configuration, key) == NULL)
+		return BLOOM_DEFAULT;
+	return definition_is_enabled(definition, key) ? BLOOM_ALWAYS : BLOOM_NEVER;
+}
+
+/* Collects metrics for all leaves of a field that can have bounds. */
+static void
+add_column(const LakeField *field, BloomMode bloom, LakeBuffer *columns)
+{
+	const LakeType *type = field->type;
+	ColumnWriteOptions column = {field->id, METRICS_TRUNCATE, STATS_STRING_LENGTH, bloom, 0};
+
+	if (!lake_type_is_nested(type))
+		buffer_append(columns, &column, sizeof column);
+	for (int i = 0; type->kind == LAKE_STRUCT && i < type->field_count; i++)
+		add_column(&type->fields[i], BLOOM_DEFAULT, columns);
 }
 
 static void
-set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
+set_columns(LakeArena *arena, const DeltaDefinition *definition, WriteOptions *options)
 {
 	LakeBuffer	columns;
 
 	buffer_init(&columns, arena);
-	add_columns(schema->physical.fields, schema->physical.field_count, &columns);
+	for (int i = 0; i < options->schema->field_count; i++)
+		add_column(&options->file_schema->fields[i],
+				   bloom_mode(arena, definition, options->schema->fields[i].name), &columns);
 	options->column_count = (int) (columns.len / sizeof(ColumnWriteOptions));
 	lake_sort(columns.data, (size_t) options->column_count, sizeof(ColumnWriteOptions),
 			  compare_int32);
@@ -203,7 +213,7 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 	 * one.
 	 */
 	options->footer_entry = (KeyValue) {"org.apache.spark.version", "3.1.0"};
-	set_columns(arena, definition->schema, options);
+	set_columns(arena, definition, options);
 	set_features(arena, definition, options);
 	return options;
 }

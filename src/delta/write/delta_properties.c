@@ -171,7 +171,8 @@ delta_check_property(LakeArena *arena, const char *key, const char *value)
 
 	if (strcmp(key, PROPERTY_MAINTENANCE) == 0)
 		return;
-	if (strcmp(key, "gc.enabled") == 0 || strcmp(key, "delta.enableExpiredLogCleanup") == 0)
+	if (strcmp(key, "gc.enabled") == 0 || strcmp(key, "delta.enableExpiredLogCleanup") == 0 ||
+		strncmp(key, BLOOM_ENABLED_PROPERTY, strlen(BLOOM_ENABLED_PROPERTY)) == 0)
 	{
 		if (value != NULL && !is_one_of(value, "true", "false"))
 			lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,

@@ -217,13 +217,12 @@ typedef struct ColumnList
 								 * metrics; -1 if unlimited */
 } ColumnList;
 
+/* Returns the name of a property of the current field. */
 static const char *
-column_property(const ColumnList *list, const char *prefix)
+column_key(const ColumnList *list, const char *prefix)
 {
-	return iceberg_property(list->table,
-							lake_printf(list->arena, "%s%.*s", prefix,
-										(int) list->path.len,
-										(const char *) list->path.data));
+	return lake_printf(list->arena, "%s%.*s", prefix, (int) list->path.len,
+					   (const char *) list->path.data);
 }
 
 static bool
@@ -243,9 +242,8 @@ add_column(ColumnList *list, const LakeField *field)
 {
 	static const char metrics_key[] = "write.metadata.metrics.column.";
 	ColumnWriteOptions column = list->if_unset;
-	const char *mode = column_property(list, metrics_key);
-	const char *bloom = column_property(list,
-										"write.parquet.bloom-filter-enabled.column.");
+	const char *mode = iceberg_property(list->table, column_key(list, metrics_key));
+	const char *bloom = iceberg_property(list->table, column_key(list, BLOOM_ENABLED_PROPERTY));
 
 	column.field_id = field->id;
 	if (list->inferred_left == 0)
@@ -263,15 +261,11 @@ add_column(ColumnList *list, const LakeField *field)
 				 "table property \"%s%.*s\" is \"%s\", which is not a valid metrics mode",
 				 metrics_key, (int) list->path.len,
 				 (const char *) list->path.data, mode);
-	column.bloom = bloom != NULL && strcasecmp(bloom, "true") == 0;
-	if (column.bloom)
-		column.bloom_fpp =
-			iceberg_property_fraction(list->table,
-									  lake_printf(list->arena,
-												  "write.parquet.bloom-filter-fpp.column.%.*s",
-												  (int) list->path.len,
-												  (const char *) list->path.data),
-									  0.01);
+	if (bloom != NULL)
+		column.bloom = strcasecmp(bloom, "true") == 0 ? BLOOM_ALWAYS : BLOOM_NEVER;
+	column.bloom_fpp =
+		iceberg_property_fraction(list->table,
+								  column_key(list, "write.parquet.bloom-filter-fpp.column."), 0);
 	lake_array_append(&list->columns, column);
 }
 
@@ -364,8 +358,7 @@ set_parquet(const LakeTable *table, WriteOptions *options)
 		iceberg_property_int64(table, "write.parquet.dict-size-bytes", 0,
 							   2097152);
 	options->bloom_max_bytes = (size_t)
-		iceberg_property_int64(table, "write.parquet.bloom-filter-max-bytes",
-							   32, 1048576);
+		iceberg_property_int64(table, "write.parquet.bloom-filter-max-bytes", 32, 0);
 	options->target_file_bytes = (uint64_t)
 		iceberg_property_int64(table, "write.target-file-size-bytes", 1,
 							   INT64_C(536870912));

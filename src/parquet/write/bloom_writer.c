@@ -6,6 +6,9 @@
  * positive probability meets the target. Halving needs no rehashing: a hash in
  * block i belongs to block i / 2 of the smaller filter.
  *
+ * A filter can be requested only for chunks whose values are out of order.  The
+ * first page decides, so that an ascending key costs no hashing.
+ *
  * See BloomFilter.md, and BloomFilterHeader in parquet.thrift.
  */
 #include <string.h>
@@ -15,9 +18,14 @@
 #include "parquet/format/thrift_writer.h"
 #include "parquet/read/bloom.h"
 #include "parquet/write/bloom_writer.h"
+#include "parquet/write/value_writer.h"
+#include "types/value.h"
 
 #define BLOCK_WORDS			8
 #define BLOCK_BYTES			(BLOCK_WORDS * sizeof(uint32_t))
+
+/* How many values of a page are compared to find out whether it is ordered */
+#define ORDER_SAMPLES		32
 
 static const uint32_t salts[BLOCK_WORDS] = {
 	0x47b6137b, 0x44974d91, 0x8824ad5b, 0xa2b7289d,
@@ -36,12 +44,16 @@ power_of_two_below(size_t max)
 }
 
 void
-bloom_writer_init(BloomWriter *bloom, LakeArena *arena, double fpp,
-				  size_t max_bytes)
+bloom_writer_init(BloomWriter *bloom, LakeArena *arena, const ParquetField *field,
+				  const ParquetBloomOptions *options)
 {
+	size_t		max_bytes = options->max_bytes;
+
 	memset(bloom, 0, sizeof *bloom);
 	bloom->arena = arena;
-	bloom->fpp = fpp;
+	bloom->field = field;
+	bloom->fpp = options->fpp;
+	bloom->checks_order = options->unless_ordered;
 	bloom->max_bytes = power_of_two_below(max_bytes < PARQUET_MAX_BLOOM_BYTES ?
 										  max_bytes : PARQUET_MAX_BLOOM_BYTES);
 	buffer_init(&bloom->hashes, arena);
@@ -74,22 +86,96 @@ make_filter(BloomWriter *bloom, size_t size)
 	buffer_init(&bloom->hashes, bloom->arena);
 }
 
-void
-bloom_writer_add(BloomWriter *bloom, const uint8_t *values, size_t count,
-				 size_t width)
+/* Returns the size of a leaf's PLAIN values, or 0 if each begins with its length. */
+static size_t
+fixed_width(const ParquetField *field)
 {
+	return field->physical == PARQUET_BYTE_ARRAY ? 0 : value_plain_width(field);
+}
+
+/* Returns the PLAIN value at *next without its length, and advances *next. */
+static inline LakeBytes
+take_value(const uint8_t **next, size_t width)
+{
+	LakeBytes	value = {*next, width};
+
+	if (width == 0)
+		value = (LakeBytes) {*next + 4, bits_load_u32le(*next)};
+	*next = value.data + value.len;
+	return value;
+}
+
+static bool
+is_byte_array(const ParquetField *field)
+{
+	return field->physical == PARQUET_BYTE_ARRAY ||
+		field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY;
+}
+
+/* Compares two PLAIN values.  Ignoring the sign of numbers at worst costs a filter. */
+static int
+compare_values(const ParquetField *field, LakeBytes a, LakeBytes b)
+{
+	if (is_byte_array(field))
+		return value_compare_bytes(a, b);
+	for (size_t i = a.len; i-- > 0;)
+	{
+		if (a.data[i] != b.data[i])
+			return a.data[i] - b.data[i];
+	}
+	return 0;
+}
+
+/*
+ * Do the values of a page rise or fall, like those of a sequence or a clock?  Comparing only
+ * a sample overlooks the local disorder that concurrent writers cause.
+ *
+ * Byte arrays must also start alike.  Random ones that were merely sorted have a range that
+ * overlaps those of other files.
+ */
+static bool
+is_ordered(const ParquetField *field, const uint8_t *values, size_t count)
+{
+	size_t		width = fixed_width(field);
+	size_t		step = count / ORDER_SAMPLES + 1;
+	LakeBytes	first = take_value(&values, width);
+	LakeBytes	previous = first;
+	bool		rises = false;
+	bool		falls = false;
+
+	for (size_t i = step; i < count; i += step)
+	{
+		LakeBytes	value = previous;
+		int			order;
+
+		for (size_t j = 0; j < step; j++)
+			value = take_value(&values, width);
+		order = compare_values(field, value, previous);
+		rises |= order > 0;
+		falls |= order < 0;
+		previous = value;
+	}
+	if (is_byte_array(field) && first.len > 0 && previous.len > 0 &&
+		first.data[0] != previous.data[0])
+		return false;
+	return !rises || !falls;
+}
+
+void
+bloom_writer_add(BloomWriter *bloom, const uint8_t *values, size_t count)
+{
+	size_t		width = fixed_width(bloom->field);
+
+	if (bloom->checks_order)
+		bloom->is_omitted = is_ordered(bloom->field, values, count);
+	bloom->checks_order = false;
+	if (bloom->is_omitted)
+		return;
 	for (size_t i = 0; i < count; i++)
 	{
-		size_t		len = width;
-		uint64_t	hash;
+		LakeBytes	value = take_value(&values, width);
+		uint64_t	hash = hash_xxh64(value.data, value.len, 0);
 
-		if (width == 0)
-		{
-			len = bits_load_u32le(values);
-			values += 4;
-		}
-		hash = hash_xxh64(values, len, 0);
-		values += len;
 		if (bloom->words != NULL)
 			set_bits(bloom, hash);
 		else

@@ -20,6 +20,7 @@
 #include "parquet/write/page_writer.h"
 #include "parquet/write/value_writer.h"
 #include "parquet/write/writer_options.h"
+#include "types/value.h"
 
 #include <string.h>
 
@@ -83,8 +84,8 @@ leaf_writer_begin(LeafWriter *leaf)
 	lake_array_init(&leaf->pages, leaf->arena);
 	bounds_init(&leaf->bounds, leaf->arena);
 	if (leaf->has_bloom)
-		bloom_writer_init(&leaf->bloom, leaf->arena, options->bloom_fpp,
-						  options->bloom_max_bytes);
+		bloom_writer_init(&leaf->bloom, leaf->arena, leaf->field,
+						  &options->bloom[leaf->field->leaf]);
 }
 
 /* ---- values ---- */
@@ -577,5 +578,8 @@ leaf_writer_finish(LeafWriter *leaf, LakeArena *arena, ChunkRecord *chunk)
 	for (int side = 0; side < 2; side++)
 		chunk->bounds[side] = bound_encode(leaf->field, arena, &leaf->bounds,
 										   side);
+	if (leaf->field->logical == PARQUET_LOGICAL_UUID && leaf->bounds.is_set &&
+		uuid_bounds_change_sign(chunk->bounds[0].bytes, chunk->bounds[1].bytes))
+		chunk->bounds[0] = chunk->bounds[1] = (EncodedBound) {0};
 	add_to_totals(leaf);
 }

@@ -113,9 +113,7 @@ write_values(LeafWriter *leaf, const LakeBuffer *values, size_t count)
 	else
 		values_encode(leaf->field, values->data, count, page);
 	if (leaf->has_bloom && count > 0)
-		bloom_writer_add(&leaf->bloom, page->data + start, count,
-						 leaf->field->physical == PARQUET_BYTE_ARRAY ? 0 :
-						 value_plain_width(leaf->field));
+		bloom_writer_add(&leaf->bloom, page->data + start, count);
 }
 
 static void

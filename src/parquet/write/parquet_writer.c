@@ -121,7 +121,7 @@ build_leaf(ParquetWriter *writer, const ParquetField *field,
 	leaf->has_bounds = bounds_have_order(copy);
 	leaf->has_totals = place->repeated == 0;
 	leaf->has_bloom = writer->options.bloom != NULL &&
-		writer->options.bloom[number] && leaf->kind != KIND_1 &&
+		writer->options.bloom[number].fpp > 0 && leaf->kind != KIND_1 &&
 		field->logical != PARQUET_LOGICAL_FLOAT16;
 	leaf->options = &writer->options;
 	leaf->workspace = writer->workspace;
@@ -328,7 +328,7 @@ write_blooms(ParquetWriter *writer, GroupRecord *group)
 	{
 		LeafWriter *leaf = &writer->leaves[i];
 
-		if (!leaf->has_bloom)
+		if (!leaf->has_bloom || leaf->bloom.is_omitted)
 			continue;
 		out->len = 0;
 		bloom_writer_finish(&leaf->bloom, out);

@@ -15,6 +15,15 @@
  */
 typedef struct ParquetWorkspace ParquetWorkspace;
 
+/* The Bloom filters of one leaf */
+typedef struct ParquetBloomOptions
+{
+	double		fpp;			/* false positive probability; 0 for no
+								 * filters */
+	size_t		max_bytes;		/* size limit per filter */
+	bool		unless_ordered; /* omit it where the chunk's bounds can serve */
+} ParquetBloomOptions;
+
 typedef struct ParquetWriterOptions
 {
 	ParquetWorkspace *workspace;	/* NULL to create a private one */
@@ -30,12 +39,10 @@ typedef struct ParquetWriterOptions
 	const KeyValue *metadata;
 
 	/*
-	 * One flag per leaf, in schema order, requesting a bloom filter; NULL for
-	 * none.  Ignored for booleans and half-precision floats.
+	 * One element per leaf, in schema order; NULL for no Bloom filters.
+	 * Ignored for booleans and half-precision floats.
 	 */
-	const bool *bloom;
-	double		bloom_fpp;
-	size_t		bloom_max_bytes;	/* size limit per filter */
+	const ParquetBloomOptions *bloom;
 } ParquetWriterOptions;
 
 /* Whole-file statistics for one leaf, allocated in the writer's arena */

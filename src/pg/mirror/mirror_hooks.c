@@ -18,6 +18,7 @@
 #include "pg/executor/modify/inserter.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
@@ -114,6 +115,14 @@ default_properties(Oid relid, const Catalog *catalog)
 	if (!service_maintains(catalog))
 		pairs[1] = (KeyValue) {"history.expire.max-snapshot-age-ms", "21600000"};
 	return pairs;
+}
+
+static List *
+unique_keys(Oid relid)
+{
+	const Mirror *mirror = mirror_get(relid);
+
+	return mirror == NULL ? NIL : mirror_unique_keys(mirror->source);
 }
 
 /* Rejects a change of an option that labels mirrors in dumps, which would then be wrong. */
@@ -433,7 +442,7 @@ mirror_hooks_install(void)
 {
 	static const ReplicaTableHooks table = {
 		is_mirror, is_source, history_hint, source_of, is_tiered, may_have_new_types,
-		refresh_time_report, default_properties, check_alter
+		refresh_time_report, default_properties, unique_keys, check_alter
 	};
 	static const ReplicaWriteHooks write = {
 		check_change, mark_log, check_commit, append_row, admits_workers, open_cold_rows,

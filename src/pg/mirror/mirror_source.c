@@ -6,16 +6,20 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/table.h"
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
+#include "catalog/pg_index.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_partitioned_table.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/relcache.h"
 #include "utils/syscache.h"
@@ -206,4 +210,40 @@ mirror_hide_indexes(Oid relid, RelOptInfo *rel)
 		if (!is_plain)
 			rel->indexlist = foreach_delete_current(rel->indexlist, cell);
 	}
+}
+
+List *
+mirror_unique_keys(Oid source)
+{
+	Relation	indexes = table_open(IndexRelationId, AccessShareLock);
+	List	   *keys = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_index_indrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(source));
+	scan = systable_beginscan(indexes, IndexIndrelidIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_index index = (Form_pg_index) GETSTRUCT(tuple);
+		bool		is_key = index->indisprimary || index->indisreplident;
+		List	   *names = NIL;
+
+		if (!is_key && !(index->indisunique && index->indnkeyatts == 1))
+			continue;
+		for (int i = 0; i < index->indnkeyatts; i++)
+		{
+			/* An expression has the number 0, and so no name. */
+			char	   *name = get_attname(source, index->indkey.values[i], true);
+
+			if (name != NULL)
+				names = lappend(names, name);
+		}
+		if (list_length(names) == index->indnkeyatts)
+			keys = lappend(keys, names);
+	}
+	systable_endscan(scan);
+	table_close(indexes, AccessShareLock);
+	return keys;
 }

@@ -54,4 +54,10 @@ extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid c
  */
 extern void mirror_hide_indexes(Oid relid, RelOptInfo *rel);
 
+/*
+ * Returns a palloc'd list of column names for the source's primary key, its replica identity, and
+ * each unique index on a single column.  The source need not be locked.
+ */
+extern List *mirror_unique_keys(Oid source);
+
 #endif							/* LAKE_MIRROR_SOURCE_H */

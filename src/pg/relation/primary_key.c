@@ -139,15 +139,24 @@ primary_key_is_enforced(const LakeRelation *relation)
 		(relation->options->primary_key != NULL && relation->options->enforces_key);
 }
 
+List *
+primary_key_declared_names(const LakeRelation *relation)
+{
+	const char *option = relation->options->primary_key;
+	List	   *names = NIL;
+
+	if (option != NULL)
+		(void) SplitIdentifierString(pstrdup(name_from_lake(option)), ',', &names);
+	return names;
+}
+
 bool
 primary_key_has_column(const LakeRelation *relation, const LakeColumn *column)
 {
 	const char *option = relation->options->primary_key;
-	List	   *names = NIL;
+	List	   *names = primary_key_declared_names(relation);
 	bool		found = false;
 
-	if (option != NULL)
-		(void) SplitIdentifierString(pstrdup(name_from_lake(option)), ',', &names);
 	foreach_ptr(const char, name, names)
 		found |= strcmp(name, column->name) == 0;
 	for (int i = 0; option == NULL && i < relation->table->record_key_count; i++)

@@ -37,6 +37,9 @@ extern bool primary_key_exists(const LakeRelation *relation);
 /* Does it have a key that writes must check? */
 extern bool primary_key_is_enforced(const LakeRelation *relation);
 
+/* Returns the column names in the option primary_key, palloc'd, without checking them. */
+extern List *primary_key_declared_names(const LakeRelation *relation);
+
 /* Is a stored column in the key?  Raises no error, so a table with an unusable key can be read. */
 extern bool primary_key_has_column(const LakeRelation *relation, const LakeColumn *column);
 

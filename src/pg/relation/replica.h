@@ -55,6 +55,9 @@ typedef struct ReplicaTableHooks
 	/* Returns default properties in the form of Catalog.table_defaults. */
 	const KeyValue *(*default_properties) (Oid relid, const Catalog *catalog);
 
+	/* Returns the source's keys for write_keys.h, as lists of column names. */
+	List	   *(*unique_keys) (Oid relid);
+
 	/*
 	 * Raises 55000 for a forbidden change of any lake foreign table.  Returns
 	 * false if the command must leave the lake table alone.

@@ -23,6 +23,7 @@
 #include "pg/pending/pending_log.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/write_keys.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/writer_lock.h"
@@ -187,8 +188,7 @@ load_write_options(PendingTable *table)
 	const LakeTable *lake = lake_table_at(table->relation,
 										  table->relation->table->metadata_location);
 
-	table->write = lake->format->write_options(lake_arena_of(table->context),
-											   lake);
+	table->write = write_options_with_keys(table->relation, lake);
 	MemoryContextSwitchTo(caller);
 }
 

@@ -21,6 +21,7 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
+#include "pg/relation/write_keys.h"
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/begin_write.h"
@@ -252,13 +253,13 @@ report_progress(int64_t files, int64_t bytes, int64_t rows)
 
 /* Describes the job, and reports now what would make its commit fail. */
 static RewriteJob *
-create_job(const RewriteBase *base, const RewriteOptions *options)
+create_job(const LakeRelation *relation, const RewriteBase *base, const RewriteOptions *options)
 {
 	LakeArena  *arena = lake_current_arena();
 	RewriteJob *job = palloc0(sizeof *job);
 
 	job->options = *options;
-	job->write = base->table->format->write_options(arena, base->table);
+	job->write = write_options_with_keys(relation, base->table);
 	job->write_memory = (Size) lake_write_memory_kb * 1024 / 2;
 	job->sort_memory = (Size) maintenance_work_mem * 1024;
 	job->progress = report_progress;
@@ -292,7 +293,7 @@ add_rewrite(PendingTable *table, const LakeRelation *relation, const RewriteOpti
 	progress_phase("rewriting files");
 	progress_total(PROGRESS_FILES, plan->file_count);
 	progress_total(PROGRESS_BYTES, plan->bytes);
-	job = create_job(&base, options);
+	job = create_job(relation, &base, options);
 	parallel_rewrite_prepare(&job, &plan, table, relation);
 	changes = rewrite_run(lake_current_arena(), job, plan, &base, result);
 	injection_point("rewrite-written");

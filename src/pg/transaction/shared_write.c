@@ -30,6 +30,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/spill.h"
+#include "pg/relation/write_keys.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/shared_write.h"
 #include "pg/util/runtime_pg.h"
@@ -141,8 +142,7 @@ shared_write_attach(SharedWrite *shared, LakeRelation **relation)
 	if (relation != NULL)
 		*relation = version;
 	table = pending_create(version, NULL);
-	table->write = handle.format->write_options(lake_arena_of(table->context),
-												table->relation->table);
+	table->write = write_options_with_keys(version, table->relation->table);
 	table->file_prefix = psprintf("%s-%d", shared->file_prefix, ParallelWorkerNumber);
 	MemoryContextSwitchTo(caller);
 	return table;

@@ -429,7 +429,7 @@ set_metrics(WriterFixture *fixture, RandomRows *rows)
 		columns[i].field_id = i + 1;
 		columns[i].metrics = (MetricsMode) random_rows_below(rows, 4);
 		columns[i].width = widths[random_rows_below(rows, 4)];
-		columns[i].bloom = random_rows_below(rows, 4) == 0;
+		columns[i].bloom = random_rows_below(rows, 4) == 0 ? BLOOM_ALWAYS : BLOOM_DEFAULT;
 		columns[i].bloom_fpp = 0.01;
 	}
 	fixture->write.columns = columns;

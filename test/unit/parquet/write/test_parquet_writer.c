@@ -50,8 +50,7 @@ typedef struct Written
 static const ParquetWriterOptions plain_options = {
 	.codec = CODEC_NONE, .level = CODEC_DEFAULT_LEVEL,
 	.row_group_bytes = 128 << 20, .page_bytes = 1 << 20, .page_rows = 20000,
-	.dictionary_bytes = 2 << 20, .created_by = "lakefdw version 0.0.0",
-	.bloom_fpp = 0.01, .bloom_max_bytes = 1 << 20
+	.dictionary_bytes = 2 << 20, .created_by = "lakefdw version 0.0.0"
 };
 
 /* ---- writing ---- */
@@ -427,7 +426,8 @@ random_options(LakeArena *arena, uint64_t *random)
 		CODEC_BROTLI
 	};
 	ParquetWriterOptions options = plain_options;
-	bool	   *bloom = lake_alloc(arena, 1000);
+	ParquetBloomOptions *bloom = lake_alloc_array(arena, 1000, sizeof *bloom);
+	size_t		bloom_bytes;
 
 	options.codec = codecs[RANDOM_BELOW(random, 6)];
 	options.row_group_bytes = 1u << (8 + RANDOM_BELOW(random, 16));
@@ -435,9 +435,9 @@ random_options(LakeArena *arena, uint64_t *random)
 	options.page_rows = 1u << RANDOM_BELOW(random, 15);
 	options.dictionary_bytes = RANDOM_BELOW(random, 4) == 0 ? 0 :
 		1u << (4 + RANDOM_BELOW(random, 16));
-	options.bloom_max_bytes = 1u << RANDOM_BELOW(random, 16);
+	bloom_bytes = 1u << RANDOM_BELOW(random, 16);
 	for (int i = 0; i < 1000; i++)
-		bloom[i] = RANDOM_BELOW(random, 2) == 0;
+		bloom[i] = (ParquetBloomOptions) {0.01 * RANDOM_BELOW(random, 2), bloom_bytes, i % 3 == 2};
 	if (RANDOM_BELOW(random, 2) == 0)
 		options.bloom = bloom;
 	return options;
@@ -799,7 +799,7 @@ static ParquetBloom *
 write_bloom(LakeArena *arena, uint32_t rows, uint32_t distinct,
 			size_t max_bytes, size_t dictionary_bytes, int64_t *size)
 {
-	static const bool bloom[1] = {true};
+	const ParquetBloomOptions bloom = {.fpp = 0.01, .max_bytes = max_bytes};
 	ParquetWriterOptions options = plain_options;
 	int64_t    *values = lake_alloc_array(arena, rows, sizeof *values);
 	ParquetField field = {.name = "i", .physical = PARQUET_INT64};
@@ -814,8 +814,7 @@ write_bloom(LakeArena *arena, uint32_t rows, uint32_t distinct,
 
 	for (uint32_t i = 0; i < rows; i++)
 		values[i] = i % distinct;
-	options.bloom = bloom;
-	options.bloom_max_bytes = max_bytes;
+	options.bloom = &bloom;
 	options.dictionary_bytes = dictionary_bytes;
 	writer = begin_writer(arena, &field, &options, &output);
 	parquet_writer_write(writer, columns, NULL, rows);
