@@ -217,6 +217,13 @@ typedef struct ObjectStoreOps
 						 const char *path, int64_t size);
 
 	/*
+	 * Optional: like open for a file that stat has found, but leave the work
+	 * to the first read, which throws if the file has been replaced.
+	 */
+	InputFile  *(*open_deferred) (StoreBackend *backend, LakeArena *arena,
+								  const LakeFileStatus *status);
+
+	/*
 	 * Optional: start opening a file of unknown size in the background,
 	 * fetching its first len (at least 1) bytes, and return a handle or NULL.
 	 * Resetting arena cancels the request.  open_wait can be called

@@ -44,6 +44,7 @@ struct ReadBatch
 };
 
 static bool needs_stat(const ResolvedFile *file);
+static bool make_cache_key(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *key);
 
 /* ---- opening ---- */
 
@@ -236,6 +237,23 @@ lake_file_open_sized(ObjectStore *store, LakeArena *arena, const char *location,
 
 	if (file == NULL)
 		throw_missing(store, arena, location, what);
+	return file;
+}
+
+InputFile *
+lake_file_open_deferred(ObjectStore *store, LakeArena *arena, const char *location,
+						FileKind kind, const char *what, LakeFileStatus *key)
+{
+	ResolvedFile resolved = resolve_as(store, arena, location, kind);
+	InputFile  *file;
+
+	if (resolved.backend->ops->open_deferred == NULL)
+		return NULL;
+	if (!make_cache_key(&resolved, arena, key))
+		throw_missing(store, arena, location, what);
+	file = resolved.backend->ops->open_deferred(resolved.backend, arena, key);
+	file->kind = kind;
+	file->location = lake_strdup(arena, location);
 	return file;
 }
 

@@ -32,6 +32,15 @@ extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size,
 									   FileKind kind, const char *what);
 
+/*
+ * Combines lake_file_cache_key() with a handle that opens the file only when it is read, for
+ * callers that may find all they need in the cache.  Returns NULL, and sets no key, if the backend
+ * cannot defer that.
+ */
+extern InputFile *lake_file_open_deferred(ObjectStore *store, LakeArena *arena,
+										  const char *location, FileKind kind, const char *what,
+										  LakeFileStatus *key);
+
 /* Like lake_file_open_sized() without a size, but returns NULL instead of throwing MISSING. */
 extern InputFile *lake_file_find_cached(ObjectStore *store, LakeArena *arena, const char *location);
 

@@ -17,6 +17,7 @@
 #include "data/read/column_map.h"
 #include "data/read/stored_type.h"
 #include "io/file.h"
+#include "parquet/read/bloom.h"
 #include "parquet/read/footer.h"
 #include "types/variant_encoding.h"
 
@@ -89,12 +90,32 @@ open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 		parsed = parquet_file_open_unless_avro(entry, file);
 		if (parsed == NULL)
 			return NULL;
+		parquet_bloom_keep(parsed, entry, store->cache);
 		cache_add(store->cache, arena, footer_kind, status.path, status.version, entry,
 				  parsed);
 	}
 	else if (status.identity == 0)
 		lake_file_check_access(store, arena, path, FILE_DATA, what);
 	return parquet_file_attach(arena, parsed, file);
+}
+
+/*
+ * Sets the schema's file and footer if the footer is cached, without opening the file yet.  A
+ * lookup by key skips most files by their cached Bloom filters, faster than it could open them.
+ */
+static bool
+open_deferred(FileSchema *schema, LakeArena *arena, ObjectStore *store, const char *path)
+{
+	LakeFileStatus key;
+	InputFile  *file = lake_file_open_deferred(store, arena, path, FILE_DATA, schema->what, &key);
+	const ParquetFile *parsed = file == NULL ? NULL :
+		cache_find(store->cache, arena, footer_kind, key.path, key.version);
+
+	if (parsed == NULL)
+		return false;
+	schema->file = file;
+	schema->parquet = parquet_file_attach(arena, parsed, file);
+	return true;
 }
 
 bool
@@ -176,19 +197,19 @@ check_requested(const FileSchema *schema, const LakeField *column, int position)
 	}
 }
 
-FileSchema *
-file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
-				 int64_t size, const char *what, const NameMapping *mapping, bool keep)
+/* Opens the schema's file, and reads its footer or header.  See file_schema_open(). */
+static void
+open_file(FileSchema *schema, LakeArena *arena, ObjectStore *store, const char *path, int64_t size,
+		  bool keep)
 {
-	FileSchema *schema = lake_alloc(arena, sizeof(FileSchema));
+	const char *what = schema->what;
 
-	schema->what = what;
 	schema->file = lake_file_open_sized(store, arena, path, size, FILE_DATA, what);
 
 	/* Verifying a cached remote footer would take as long as reading it. */
 	if (schema->file->backend->cache_scope != NULL && lake_file_can_prefetch(schema->file))
 		keep &= schema->file->is_immutable;
-	if (keep && store->cache != NULL)
+	if (keep)
 		schema->parquet = open_cached_parquet(arena, store, schema->file, path,
 											  what);
 	else
@@ -198,6 +219,18 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 	else if (!schema->file->is_immutable)
 		schema->parquet = parquet_file_attach(arena, schema->parquet,
 											  lake_file_cache_rest(arena, schema->file));
+}
+
+FileSchema *
+file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
+				 int64_t size, const char *what, const NameMapping *mapping, bool keep)
+{
+	FileSchema *schema = lake_alloc(arena, sizeof(FileSchema));
+
+	schema->what = what;
+	keep &= store->cache != NULL;
+	if (!keep || !open_deferred(schema, arena, store, path))
+		open_file(schema, arena, store, path, size, keep);
 	file_schema_init(schema, arena, mapping);
 	return schema;
 }

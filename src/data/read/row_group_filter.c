@@ -160,6 +160,34 @@ may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 	return true;
 }
 
+/* Implements row_group_filter_bloom_ranges() for a part of the predicate. */
+static bool
+add_bloom_ranges(RowGroupFilter *filter, const Predicate *predicate, LakeBuffer *ranges)
+{
+	PhysicalValue physical[PARQUET_BLOOM_SINGLE_PROBES];
+	LakeBytes	values[PARQUET_BLOOM_SINGLE_PROBES];
+	const ParquetField *source;
+	FilterColumn *column;
+	bool		found = false;
+
+	for (int i = 0; i < predicate->child_count; i++)
+		found |= add_bloom_ranges(filter, predicate->children[i], ranges);
+	if (predicate->op != PREDICATE_EQ && predicate->op != PREDICATE_IN)
+		return found;
+	column = find_column(filter, predicate->field_id);
+	source = reader_column_indexed(&filter->reader_columns[column->number]);
+	if (source == NULL || column->bloom_requested ||
+		!parquet_bloom_exists(filter->schema->parquet, filter->row_group, source))
+		return false;
+	column->bloom_requested = true;
+	for (int i = 0; i < predicate->value_count && i < PARQUET_BLOOM_SINGLE_PROBES; i++)
+		(void) physical_value_encode(source, predicate->type, &predicate->values[i], &physical[i],
+									 &values[i]);
+	parquet_bloom_ranges(filter->schema->parquet, filter->row_group, source, values,
+						 predicate->value_count, ranges);
+	return true;
+}
+
 /* ---- pages ---- */
 
 static bool
@@ -262,6 +290,13 @@ row_group_filter_may_match(RowGroupFilter *filter, int row_group)
 {
 	begin_row_group(filter, row_group);
 	return predicate_may_match(filter->predicate, known_bounds, filter);
+}
+
+bool
+row_group_filter_bloom_ranges(RowGroupFilter *filter, int row_group, LakeBuffer *ranges)
+{
+	begin_row_group(filter, row_group);
+	return add_bloom_ranges(filter, filter->predicate, ranges);
 }
 
 RowGroupVerdict

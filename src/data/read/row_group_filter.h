@@ -5,6 +5,7 @@
 #ifndef LAKE_ROW_GROUP_FILTER_H
 #define LAKE_ROW_GROUP_FILTER_H
 
+#include "base/bytes.h"
 #include "compute/predicate.h"
 #include "data/read/column_map.h"
 #include "data/read/reader_column.h"
@@ -49,5 +50,12 @@ extern RowGroupVerdict row_group_filter_apply(RowGroupFilter *filter,
 
 /* Like row_group_filter_apply(), but use only the footer's statistics. */
 extern bool row_group_filter_may_match(RowGroupFilter *filter, int row_group);
+
+/*
+ * Appends a ReadRange for each part of a Bloom filter that row_group_filter_apply() may read.
+ * Returns false if no filter applies.
+ */
+extern bool row_group_filter_bloom_ranges(RowGroupFilter *filter, int row_group,
+										  LakeBuffer *ranges);
 
 #endif							/* LAKE_ROW_GROUP_FILTER_H */

@@ -3,12 +3,14 @@
  *
  * When a split is pushed, its footer and delete files are requested.  When it
  * reaches the front half of the queue, the footer has normally arrived, and the
- * column chunks of row groups that statistics do not exclude are requested.
+ * Bloom filters and column chunks of row groups that statistics do not exclude are
+ * requested.
  *
  * The reader decodes columns on demand, and may skip most of the data because of
  * page indexes, bloom filters or a selective condition.  A column is therefore
  * prefetched only if the reader used it in a recent row group, and a large chunk
- * only if it used a good part of the rows.
+ * only if it used a good part of the rows.  A row group that a Bloom filter can
+ * exclude gets no chunks while most row groups go unread, as in a lookup by key.
  */
 #include "base/bytes.h"
 #include "data/read/column_map.h"
@@ -88,6 +90,7 @@ struct SplitQueue
 	uint64_t	first_group;
 	uint64_t	end_group;
 	uint64_t	group_limit;
+	uint64_t	read_groups;	/* of those before first_group */
 
 	/* The next row group to consider. */
 	uint64_t	next_split;
@@ -116,7 +119,7 @@ split_queue_clear(SplitQueue *queue)
 {
 	lake_arena_reset(queue->arena);
 	queue->first_split = queue->popped = queue->pushed = queue->next_split = 0;
-	queue->first_group = queue->end_group = 0;
+	queue->first_group = queue->end_group = queue->read_groups = 0;
 	queue->next_row_group = 0;
 	queue->split_limit = queue->group_limit = 1;
 	for (int i = 0; i < queue->columns.fixed_count; i++)
@@ -326,13 +329,12 @@ open_split(SplitQueue *queue, uint64_t number)
 	}
 }
 
-/* Appends a ReadRange for each chunk that is likely to be read, and sum them. */
-static uint64_t
+/* Appends a ReadRange for each chunk that is likely to be read. */
+static void
 choose_chunks(const SplitQueue *queue, const QueuedSplit *split, int row_group,
 			  LakeBuffer *ranges)
 {
 	const ParquetFile *file = split->schema->parquet;
-	uint64_t	total = 0;
 
 	for (int i = 0; i < queue->columns.fixed_count; i++)
 	{
@@ -352,11 +354,9 @@ choose_chunks(const SplitQueue *queue, const QueuedSplit *split, int row_group,
 				continue;
 			range.len = (size_t) (end - range.offset > UINT32_MAX ? UINT32_MAX :
 								  end - range.offset);
-			total += range.len;
 			buffer_append(ranges, &range, sizeof range);
 		}
 	}
-	return total;
 }
 
 static void
@@ -365,13 +365,19 @@ prefetch_group(SplitQueue *queue, const QueuedSplit *split, int row_group)
 	LakeArena  *arena = lake_arena_create(queue->arena, "prefetched row group");
 	LakeBuffer	buffer;
 	ReadRange  *ranges;
-	uint64_t	total;
+	uint64_t	total = 0;
 	int			count;
+	bool		has_bloom;
 
 	buffer_init(&buffer, arena);
-	total = choose_chunks(queue, split, row_group, &buffer);
+	has_bloom = queue->filter != NULL &&
+		row_group_filter_bloom_ranges(queue->filter, row_group, &buffer);
+	if (!has_bloom || queue->read_groups > queue->first_group / 4)
+		choose_chunks(queue, split, row_group, &buffer);
 	ranges = (ReadRange *) (void *) buffer.data;
 	count = (int) (buffer.len / sizeof *ranges);
+	for (int i = 0; i < count; i++)
+		total += ranges[i].len;
 	for (int i = 0; i < count && total > GROUP_BYTES; i++)
 		ranges[i].len = (size_t) (ranges[i].len * GROUP_BYTES / total);
 	prefetch_start(arena, ranges, count);
@@ -431,14 +437,18 @@ add_group(SplitQueue *queue, bool is_selective)
 static void
 update_uses(SplitQueue *queue, int64_t group_rows)
 {
+	bool		is_read = false;
+
 	for (int i = 0; i < queue->columns.fixed_count; i++)
 	{
 		ColumnUse  *use = &queue->uses[i];
 
 		use->used = use->rows > 0 ? RECENT_GROUPS : use->used - (use->used > 0);
 		use->dense = use->rows > group_rows / 4 ? RECENT_GROUPS : use->dense - (use->dense > 0);
+		is_read |= use->rows > 0;
 		use->rows = 0;
 	}
+	queue->read_groups += is_read;
 }
 
 /* Releases the row groups before the reader's new position. */

@@ -29,7 +29,10 @@
 typedef struct LocalFile
 {
 	InputFile	file;
-	int			fd;
+	int			fd;				/* -1 until the first read, if deferred */
+	uint64_t	identity;		/* see LakeFileStatus */
+	LakeArena  *arena;			/* these two are for opening it then */
+	const char *path;
 } LocalFile;
 
 /* Descriptors to close when an arena is reset; -1 or NULL if not open. */
@@ -180,8 +183,38 @@ local_open(StoreBackend *backend, LakeArena *arena, const char *path,
 	(void) size;				/* the actual size is known at no cost */
 	file->file.size = (uint64_t) status.st_size;
 	file->file.version = file_version(&status);
+	file->identity = file_identity(&status);
 	file->fd = handle->fd;
 	return &file->file;
+}
+
+InputFile *
+local_open_deferred(StoreBackend *backend, LakeArena *arena, const LakeFileStatus *status)
+{
+	LocalFile  *file = lake_alloc(arena, sizeof *file);
+
+	file->file.backend = backend;
+	file->file.size = status->size;
+	file->file.version = status->version;
+	file->identity = status->identity;
+	file->fd = -1;
+	file->arena = arena;
+	file->path = lake_strdup(arena, status->path);
+	return &file->file;
+}
+
+/* Opens a deferred file, with all checks.  Its reader relies on the version that it has seen. */
+static void
+open_for_first_read(LocalFile *file)
+{
+	const InputFile *opened = local_open(file->file.backend, file->arena, file->path, 0);
+
+	if (opened == NULL)
+		store_throw_missing(file->file.backend, "file", file->file.location);
+	if (((const LocalFile *) opened)->identity != file->identity)
+		lake_throw(LAKE_ERROR_IO, "file \"%s\" was replaced while it was being read",
+				   file->file.location);
+	file->fd = ((const LocalFile *) opened)->fd;
 }
 
 /*
@@ -207,6 +240,20 @@ stat_resolved(LocalStore *local, LakeArena *arena, const char *path,
 }
 
 /*
+ * Is an absolute path a directory without links, as shown by the real path of something else below
+ * its parent?  That takes one system call, and the partitions of a table are such siblings.
+ */
+static bool
+is_real_sibling(const char *path, const char *real)
+{
+	const char *name = strrchr(path, '/') + 1;
+	struct stat status;
+
+	return name[0] != '\0' && name[0] != '.' && strncmp(path, real, (size_t) (name - path)) == 0 &&
+		lstat(path, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+/*
  * Returns the real path of the directory named by the first len bytes of path,
  * or NULL if it is absent or not allowed.  The last result is cached.
  */
@@ -226,6 +273,9 @@ resolve_directory(LocalStore *local, const char *path, size_t len)
 	memcpy(cached->path, path, len);
 	cached->path[len] = '\0';
 
+	if (is_real_sibling(cached->path, cached->real) && local_may_read(local, cached->path))
+		return strcpy(cached->real, cached->path);
+
 	/* realpath() would make a system call for each component. */
 	fd = local_open_path(cached->path);
 	is_allowed = fd >= 0 && local_check_fd(local, fd, cached->path, cached->real, &error);
@@ -233,7 +283,7 @@ resolve_directory(LocalStore *local, const char *path, size_t len)
 		close(fd);
 	if (is_allowed)
 		return cached->real;
-	cached->path[0] = '\0';
+	cached->path[0] = cached->real[0] = '\0';
 	return NULL;
 }
 
@@ -271,9 +321,11 @@ local_stat(StoreBackend *backend, LakeArena *arena, const char *path,
 void
 local_read(const ReadRange *range)
 {
-	const LocalFile *file = (const LocalFile *) range->file;
+	LocalFile  *file = (LocalFile *) range->file;
 	size_t		done = 0;
 
+	if (file->fd < 0)
+		open_for_first_read(file);
 	range->file->backend->store->counters.requests++;
 	while (done < range->len)
 	{

@@ -17,7 +17,14 @@
 extern InputFile *local_open(StoreBackend *backend, LakeArena *arena,
 							 const char *path, int64_t size);
 
-/* Fills one range.  Throws CORRUPT if the file has been truncated. */
+/* Returns a handle in arena for a result of local_stat(), without a system call. */
+extern InputFile *local_open_deferred(StoreBackend *backend, LakeArena *arena,
+									  const LakeFileStatus *status);
+
+/*
+ * Fills one range.  Throws CORRUPT if the file has been truncated, and IO if a deferred one has
+ * been replaced.
+ */
 extern void local_read(const ReadRange *range);
 
 /*

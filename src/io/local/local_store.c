@@ -25,6 +25,7 @@ const ObjectStoreOps local_store_ops = {
 	.is_local = true,
 	.connect = local_connect,
 	.open = local_open,
+	.open_deferred = local_open_deferred,
 	.read = local_read,
 	.stat = local_stat,
 	.list = local_list,

@@ -65,6 +65,7 @@ typedef struct ParquetChunk
 	ParquetExtent column_index;
 	ParquetExtent offset_index;
 	ParquetExtent bloom;		/* size is 0 if only the offset is known */
+	LakeBytes	kept_bloom;		/* its bitset; see parquet_bloom_keep() */
 } ParquetChunk;
 
 typedef struct ParquetRowGroup
@@ -102,6 +103,7 @@ struct ParquetFile
 	uint32_t	property_count;
 	ParquetProperty *properties;
 	const char *created_by;		/* NULL when absent */
+	struct BloomKeeper *keeper; /* see parquet_bloom_keep(); or NULL */
 };
 
 /* Offset index entry for one data page */

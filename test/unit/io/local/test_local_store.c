@@ -300,6 +300,51 @@ stat_resolves_directory_links(LakeArena *arena)
 	CHECK_STRING(status.path, file);
 }
 
+/* Knowing the real path of one directory must not open its siblings. */
+static void
+stat_checks_sibling_directories(LakeArena *arena)
+{
+	Scratch    *s = scratch(arena);
+	LakeFileStatus status;
+
+	make_link(arena, s, make_dir(arena, s, "outside"), "lake/out");
+	write_file(arena, s, "outside/f", "two");
+	make_dir(arena, s, "outside/d");
+	write_file(arena, s, "outside/d/f", "three");
+	for (int i = 0; i < 2; i++)
+	{
+		char	   *path = at(arena, s, i == 0 ? "lake/out/f" : "lake/out/d/f");
+		char	   *inside;
+
+		make_dir(arena, s, i == 0 ? "lake/a" : "lake/b");
+		inside = write_file(arena, s, i == 0 ? "lake/a/f" : "lake/b/f", "one");
+		lake_file_stat(s->store, arena, inside, "data file", &status);
+		CHECK_STRING(status.path, inside);
+		CHECK_THROWS(LAKE_ERROR_DENIED, "outside the allowed",
+					 lake_file_stat(s->store, arena, path, "data file", &status));
+	}
+}
+
+static void
+a_deferred_open_reads_only_the_version_it_saw(LakeArena *arena)
+{
+	Scratch    *s = scratch(arena);
+	char	   *path = write_file(arena, s, "lake/f", "one");
+	LakeFileStatus key;
+	InputFile  *read = lake_file_open_deferred(s->store, arena, path, FILE_DATA, "data file", &key);
+	InputFile  *old = lake_file_open_deferred(s->store, arena, path, FILE_DATA, "data file", &key);
+	char		text[4] = "";
+
+	lake_file_read(read, 0, 3, text);
+	CHECK_STRING(text, "one");
+	if (rename(write_file(arena, s, "lake/g", "two"), path) != 0)
+		abort();
+	CHECK_THROWS(LAKE_ERROR_IO, "was replaced", lake_file_read(old, 0, 3, text));
+	if (unlink(path) != 0)
+		abort();
+	CHECK_THROWS(LAKE_ERROR_MISSING, "does not exist", lake_file_read(old, 0, 3, text));
+}
+
 /*
  * Look up a file in the cache, and insert it on a miss.  Returns 1 for a hit,
  * 2 for a miss and -1 for an error.
@@ -759,6 +804,8 @@ static const UnitTest tests[] = {
 	UNIT(stat_agrees_with_open),
 	UNIT(stat_rechecks_each_file),
 	UNIT(stat_resolves_directory_links),
+	UNIT(stat_checks_sibling_directories),
+	UNIT(a_deferred_open_reads_only_the_version_it_saw),
 	UNIT(cache_entry_is_valid_until_file_changes),
 	UNIT(cache_does_not_bypass_access_checks),
 	UNIT(link_out_of_the_lake_is_denied),
