@@ -19,11 +19,14 @@
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
+#include "base/text.h"
 #include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
+#include "pg/planner/key_lookup.h"
 #include "pg/pushdown/split_size.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/file_name.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -42,6 +45,7 @@
  */
 #define SCAN_START_COST 50.0
 #define FILE_COST 30.0
+#define FILE_PROBE_COST 5.0		/* if its Bloom filter excludes it */
 #define BLOCK_READ_COST 3.0		/* per BLCKSZ bytes of column data */
 #define ROW_FILTER_COST 0.0005	/* per row and pushed-down qual */
 
@@ -141,6 +145,8 @@ estimate_files(LakePlan *plan, Index varno)
 	if (quals == NIL)
 		plan->table_rows = plan->planned_rows;
 	plan->planned_files = files->task_count;
+	for (int i = 0; plan->pushed != NIL && i < files->task_count; i++)
+		plan->own_files += file_name_is_ours(text_as_bytes(files->tasks[i].path));
 	plan->planned_bytes = Max(files->bytes_planned, 0);
 	plan->counts_rows = files->delete_files == 0 && files->rows_planned >= 0;
 	plan->knows_files = true;
@@ -188,7 +194,7 @@ estimate_pending(LakePlan *plan)
 	if (pending.hides_base)
 	{
 		plan->table_rows = plan->planned_rows = 0;
-		plan->planned_files = plan->planned_bytes = 0;
+		plan->planned_files = plan->own_files = plan->planned_bytes = 0;
 	}
 	plan->table_rows = Max(plan->table_rows + pending.added - pending.deleted,
 						   0);
@@ -381,6 +387,7 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 {
 	bool		is_analyzed = baserel->tuples >= 0;
 	double		limit;
+	double		fraction;
 
 	/* The totals of the snapshot remain valid if its files cannot be pruned. */
 	if (plan->is_unavailable ||
@@ -398,10 +405,12 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 		selectivity(root, baserel, list_difference_ptr(plan->local, plan->widened));
 	baserel->rows = clamp_row_est(Min(baserel->rows, limit));
 
-	plan->read_bytes = plan->planned_bytes * column_fraction(baserel, plan);
-	plan->read_cost = plan->planned_files * FILE_COST +
+	fraction = key_lookup_fraction(root, baserel, plan);
+	plan->read_bytes = plan->planned_bytes * fraction * column_fraction(baserel, plan);
+	plan->read_cost =
+		plan->planned_files * (fraction * FILE_COST + (1 - fraction) * FILE_PROBE_COST) +
 		plan->read_bytes / BLCKSZ * BLOCK_READ_COST +
-		plan->planned_rows * list_length(plan->pushed) * ROW_FILTER_COST;
+		plan->planned_rows * fraction * list_length(plan->pushed) * ROW_FILTER_COST;
 }
 
 void

@@ -37,6 +37,7 @@ typedef struct LakePlan
 	double		table_rows;		/* rows in the table */
 	double		planned_rows;	/* rows in the files left after pruning */
 	double		planned_files;
+	double		own_files;		/* those that we wrote; 0 without pushed quals */
 	double		planned_bytes;	/* size of those files */
 	bool		knows_files;	/* have the files been pruned? */
 	bool		counts_rows;	/* can count(*) be answered from metadata? */

@@ -1,0 +1,129 @@
+/*
+ * Estimating how many files a lookup by key reads.
+ *
+ * The bounds of a random key exclude no file from the plan, but its Bloom filters exclude those
+ * without a match when the scan runs.  A plan that expected to read them all would start parallel
+ * workers, which take several times as long as the lookup.  Other engines write no filters by
+ * default, so their files are expected to be read.
+ */
+#include "postgres.h"
+
+#include "optimizer/optimizer.h"
+#include "utils/array.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+
+#include "pg/planner/key_lookup.h"
+#include "pg/pushdown/column_operand.h"
+#include "pg/relation/write_keys.h"
+#include "pg/util/compat.h"
+
+/* The length to assume for an array that is not known yet, as in estimate_array_length() */
+#define UNKNOWN_ARRAY_LENGTH 10
+
+/* A qual that compares a column for equality with one or more values */
+typedef struct Equality
+{
+	RestrictInfo *qual;
+	int32		field_id;
+	double		values;
+} Equality;
+
+static double
+array_length(const Node *array)
+{
+	const ArrayType *known;
+
+	if (IsA(array, ArrayExpr))
+		return list_length(((const ArrayExpr *) array)->elements);
+	if (!IsA(array, Const) || ((const Const *) array)->constisnull)
+		return UNKNOWN_ARRAY_LENGTH;
+	known = DatumGetArrayTypeP(((const Const *) array)->constvalue);
+	return ArrayGetNItems(ARR_NDIM(known), ARR_DIMS(known));
+}
+
+/* Returns a palloc'd description of a qual, or NULL if it is no equality. */
+static Equality *
+match_equality(const RelOptInfo *baserel, const LakePlan *plan, RestrictInfo *qual)
+{
+	const OpExpr *single = (const OpExpr *) qual->clause;
+	const ScalarArrayOpExpr *any = (const ScalarArrayOpExpr *) qual->clause;
+	const List *args = NIL;
+	Operand		operand;
+
+	if (IsA(single, OpExpr) && get_oprrest(single->opno) == F_EQSEL)
+		args = single->args;
+	else if (IsA(any, ScalarArrayOpExpr) && any->useOr && get_oprrest(any->opno) == F_EQSEL)
+		args = any->args;
+	foreach_ptr(Node, arg, args)
+	{
+		Equality   *equality;
+
+		if (!column_operand_match(plan->relation, baserel->relid, arg, &operand))
+			continue;
+		equality = palloc(sizeof *equality);
+		equality->qual = qual;
+		equality->field_id = operand.field->id;
+		equality->values = IsA(single, OpExpr) ? 1 : array_length(lsecond(args));
+		return equality;
+	}
+	return NULL;
+}
+
+static const Equality *
+find_equality(const List *equalities, int32 field_id)
+{
+	foreach_ptr(const Equality, equality, equalities)
+	{
+		if (equality->field_id == field_id)
+			return equality;
+	}
+	return NULL;
+}
+
+/*
+ * Estimates the files that pass the filters of a key, which is a list of field ids.  Each column
+ * has a filter of its own, so the most selective one counts.  A single column needs no statistics.
+ */
+static double
+estimate_files(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *plan,
+			   const List *key, const List *equalities)
+{
+	double		files = plan->own_files;
+
+	foreach_int(field_id, key)
+	{
+		const Equality *equality = find_equality(equalities, field_id);
+		Selectivity share;
+
+		if (equality == NULL)
+			continue;
+		if (list_length(key) == 1)
+			return equality->values;
+		share = clause_selectivity(root, (Node *) equality->qual, baserel->relid, JOIN_INNER, NULL);
+		files = Min(files, plan->table_rows * share);
+	}
+	return files;
+}
+
+double
+key_lookup_fraction(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *plan)
+{
+	double		files = plan->own_files;
+	List	   *equalities = NIL;
+
+	if (files <= 1)
+		return 1;
+	foreach_ptr(RestrictInfo, qual, plan->pushed)
+	{
+		Equality   *equality = match_equality(baserel, plan, qual);
+
+		if (equality != NULL)
+			equalities = lappend(equalities, equality);
+	}
+	if (equalities == NIL)
+		return 1;
+	foreach_ptr(const List, key, write_keys_find(plan->relation, plan->relation->table))
+		files = Min(files, estimate_files(root, baserel, plan, key, equalities));
+	return (Max(files, 1) + plan->planned_files - plan->own_files) / plan->planned_files;
+}
