@@ -20,11 +20,11 @@ SMALL_TABLES = ["plain", "changed", "split"] * 4 + [
     "source", "source", "source_lake", "source_lake"]
 LARGE_TABLES = ["large", "large", "large", "large_local"]
 # Columns in which few rows have the same value, by kind.
-SELECTIVE = {"int": ["id", "k"], "text": ["name"], "uuid": ["u"]}
+SELECTIVE = {"int": ["id", "k"], "text": ["name"], "uuid": ["u", "u7"]}
 
 # The columns of "loaded".  One with a domain would rule out parallel writes.
 LOADED = """id k i2 i4 i8 wide2 wide4 wide8 n5 n12 n15 wide18 wide38 whole38 free f4 f8 s name v ch icu ci
-    d ts tz tm b u bin j e absent doc tags numbers""".split()
+    d ts tz tm b u u7 bin j e absent doc tags numbers""".split()
 
 # Kinds without min and max
 UNORDERED = ("bool", "uuid", "bytea", "jsonb")

@@ -16,7 +16,7 @@ CREATE TABLE fact (
 	s text, name text COLLATE "C", v varchar(12), tag label, ch char(4),
 	icu text COLLATE "en-x-icu", ci text COLLATE ignore_case,
 	d date, ts timestamp, tz timestamptz, tm time,
-	b boolean, u uuid, bin bytea, j jsonb, e grade, absent integer,
+	b boolean, u uuid, u7 uuid, bin bytea, j jsonb, e grade, absent integer,
 	doc text, tags text[], numbers integer[]);
 
 -- A number below "count" that depends only on the arguments, or sometimes NULL.
@@ -28,6 +28,12 @@ RETURN CASE WHEN hashint4extended(g, seed) & 7 > 0 OR seed % 3 = 0 THEN
 CREATE FUNCTION choose(g integer, seed integer, choices text[]) RETURNS text
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 RETURN choices[draw(g, seed, cardinality(choices)) + 1];
+
+-- UUIDs that ascend with their number, like those of version 7.  The first bit changes at 20,
+-- where signed and unsigned order part.
+CREATE FUNCTION ordered_uuid(g integer) RETURNS uuid
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+RETURN (to_hex(g + 2147483628::bigint) || left(md5(g::text), 24))::uuid;
 
 -- Rows with ids from "low" to "high".  The seed also decides which columns
 -- have NULLs.  Floating-point values are small multiples of 1/4, so that their
@@ -63,6 +69,7 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
 		timestamptz '2021-03-13 00:00+00' + draw(g, seed + 28, 30) * interval '150 minutes',
 		time '00:00' + draw(g, seed + 29, 8) * interval '3 hours 0.5 seconds',
 		draw(g, seed + 30, 2) = 1, md5(draw(g, seed + 31, high / 2 + 5)::text)::uuid,
+		ordered_uuid(g + draw(g, seed + 38, 3)),
 		decode(choose(g, seed + 32, '{"", 00, 0000, 61, 6162, ff, 80ff00}'), 'hex'),
 		choose(g, seed + 33, ARRAY['null', '1', '"a"', '[1, 2]', '{"k": 1}', '{"k": "a"}'])::jsonb,
 		choose(g, seed + 34, '{low, medium, high}')::grade, NULL::integer,

@@ -17,7 +17,7 @@ COLUMNS = [Expression(name, "int", False, bound) for name, bound in (
     Expression(name, kind, name in ("free", "f4", "f8", "ci")) for kind, names in {
         "numeric": "n5 n12 n15 cost wide18 wide38 whole38 free", "float": "f4 f8",
         "text": "s name v tag", "char": "ch", "icu": "icu", "ci": "ci", "date": "d",
-        "timestamp": "ts", "timestamptz": "tz", "time": "tm", "bool": "b", "uuid": "u",
+        "timestamp": "ts", "timestamptz": "tz", "time": "tm", "bool": "b", "uuid": "u u7",
         "bytea": "bin", "jsonb": "j", "enum": "e",
         "document": "doc", "texts": "tags", "ints": "numbers"}.items() for name in names.split()]
 
@@ -35,7 +35,8 @@ KINDS = {
     "timestamptz": ("timestamptz", ["timestamptz '2021-03-14 07:00+00'", "timestamptz '2021-03-15'"]),
     "time": ("time", ["time '00:00'", "time '12:00:02'", "time '24:00'"]),
     "bool": ("boolean", ["true", "false"]),
-    "uuid": ("uuid", [f"md5('{number}')::uuid" for number in range(3)]),
+    "uuid": ("uuid", [f"md5('{number}')::uuid" for number in range(3)] +
+             [f"ordered_uuid({number})" for number in (1, 19, 20, 45, 3000)]),
     "bytea": ("bytea", ["''::bytea", r"'\x00'::bytea", "'a'::bytea", r"'\xff'::bytea"]),
     "jsonb": ("jsonb", ["'1'::jsonb", "'null'::jsonb", """'{"k": 1}'::jsonb"""]),
     "enum": ("grade", ["'low'::grade", "'high'::grade"]),

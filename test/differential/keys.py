@@ -22,6 +22,9 @@ TYPES = {
     "text": (lambda n: [("", "é", "z" * 40)[n % 3] + "a" * (n // 3)], ["truncate(1, {})", "bucket(2, {})"]),
     "uuid": (lambda n: [(text := str(uuid.UUID(hashlib.md5(bytes([n])).hexdigest()))), text.upper()],
              ["bucket(3, {})"]),
+    # Ascending values whose first bit changes, under another name for the type
+    "pg_catalog.uuid": (lambda n: [f"{2 ** 31 - 3 + n:08x}{hashlib.md5(bytes([n])).hexdigest()[:24]}"],
+                        ["{}", "bucket(3, {})"]),
     "numeric(8, 2)": (lambda n: [f"{n * 1.25 - 5:.2f}", f"{n * 1.25 - 5:.4f}"], ["bucket(3, {})"]),
     "numeric(30, 1)": (lambda n: [f"{(n - 3) * 2 ** 64}", f"{(n - 3) * 2 ** 64}.0"], ["bucket(3, {})"]),
     "date": (lambda n: [f"{EPOCH + datetime.timedelta(9 * (n - 3)):%Y-%m-%d}"], ["month({})", "{}"]),

@@ -15,6 +15,7 @@ import written_deletes
 import written_evolution
 import written_files
 import written_history
+import written_keys
 import written_metrics
 import written_partitions
 import written_picks
@@ -32,6 +33,7 @@ SUBJECTS = {
     "partitions": written_partitions.compare_partitions,
     "deletes": written_deletes.compare_deletes,
     "metrics": written_metrics.compare_metrics,
+    "keys": written_keys.compare_keys,
     "random": written_random.compare_random,
     "history": written_history.compare_history,
     "picks": written_picks.compare_picks,
