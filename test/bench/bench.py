@@ -32,6 +32,7 @@ import imports
 import keys
 import live_schema
 import loads
+import lookups
 import merge
 import mirrors
 import picks
@@ -59,7 +60,8 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
                          "round_trips", "simulated_s3", "live_schema",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
-                         "imports", "export", "rest", "clones", "sessions", *UNDO_PARTS]
+                         "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
+                         *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -586,6 +588,14 @@ def bench_simulated_s3(server, _):
 
 def bench_streaming(server, _):
     streaming.measure(server)
+
+
+def bench_lookups(server, _):
+    lookups.measure(server)
+
+
+def bench_lookup_trips(server, _):
+    lookups.measure_trips(server)
 
 
 def bench_scale(server, _):

@@ -61,6 +61,6 @@ mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"
 stores=()
 [[ " ${*:-rest} " != *" rest "* ]] || stores+=(radosgw)
-[[ ! " ${*:-remote} " =~ \ (remote|requests|round_trips|retention_trips|simulated_s3|live_schema|export|imports)\  ]] || stores+=(minio)
+[[ ! " ${*:-remote} " =~ \ (remote|requests|round_trips|lookup_trips|retention_trips|simulated_s3|live_schema|export|imports)\  ]] || stores+=(minio)
 servers_start "${stores[@]}"
 PYTHONPATH=test/remote:test/servers:test/interop:test/support "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"
