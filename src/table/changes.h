@@ -370,6 +370,7 @@ struct WriteOptions
 	 */
 	void		(*check_value) (const WriteOptions *options, const LakeField *column,
 								const LakeVector *vector, uint32_t row);
+	const void *format_state;	/* for callbacks, which may get a copy of this */
 };
 
 /* How often and for how long a commit is retried (commit.retry.*). */

@@ -275,7 +275,7 @@ static void
 check_value(const WriteOptions *options, const LakeField *column, const LakeVector *vector,
 			uint32_t row)
 {
-	const HudiLayout *layout = (const HudiLayout *) options;
+	const HudiLayout *layout = options->format_state;
 	unsigned	rules = rules_of(layout, column);
 	LakeValue	value;
 
@@ -344,6 +344,7 @@ hudi_layout_create(LakeArena *arena, const HudiTable *table)
 	layout->rules = builder.rules.items;
 	layout->rule_count = builder.rules.count;
 	layout->files = layout->staging = staging_options(arena, &table->base);
+	layout->staging.format_state = layout;
 	layout->files.codec = CODEC_ZSTD;
 	layout->files.level = 1;
 	layout->files.check_value = NULL;

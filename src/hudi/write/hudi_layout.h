@@ -8,7 +8,7 @@
 
 typedef struct HudiLayout
 {
-	WriteOptions staging;		/* for the files of statements; must be first */
+	WriteOptions staging;		/* for the files of statements */
 	WriteOptions files;			/* for base and log files */
 	const HudiTable *table;
 	const HudiSchema *schema;
