@@ -74,6 +74,18 @@ BEGIN
 END $$;
 SELECT zone, check_moment(zone, at) FROM moments;
 
+-- 02:30 is skipped and means 03:30, so the least of many local times is not the earliest instant.
+SET TimeZone = 'Europe/Berlin';
+CALL on_both('TRUNCATE @');
+CALL on_both($$INSERT INTO @ (id, tz) VALUES (1, '2025-03-30 03:00'), (2, '2025-03-30 03:30')$$);
+CREATE FUNCTION local_times(count int) RETURNS timestamp[] IMMUTABLE
+RETURN ARRAY(SELECT timestamp '2025-03-30 02:30' + g * interval '30 min' FROM generate_series(0, count - 1) g);
+SELECT compare('SELECT count(*) FROM @ WHERE tz = ANY (local_times(101))');
+-- MERGE restricts its target to a list of keys, or to their range if there are too many.
+SELECT updated FROM unnest('{101, 100001}'::int[]) count, lake.merge(format(
+  'MERGE INTO lake USING unnest(local_times(%s)) s (at) ON tz = at AND id = 1
+   WHEN MATCHED THEN UPDATE SET d = at', count));
+
 -- ---- numbers ----
 
 DROP TABLE heap, lake;

@@ -295,6 +295,14 @@ push_separately(const PushScope *scope, const Comparison *comparison, PredicateO
 	return PUSH_DONE;
 }
 
+/* A local time that the clocks skip converts to a later instant than the next valid one does. */
+bool
+comparison_keeps_order(const Node *operand, Oid type_oid)
+{
+	return getBaseType(type_oid) != TIMESTAMPOID ||
+		getBaseType(exprType(operand)) != TIMESTAMPTZOID;
+}
+
 /* Widens "operand IN (elements)" to the range from the least to the greatest element. */
 static PushResult
 push_span(const PushScope *scope, Comparison comparison, const Elements *elements,
@@ -348,7 +356,8 @@ push_elements(const PushScope *scope, const Comparison *comparison, bool is_any,
 	if (elements->count <= MAX_SEPARATE_ELEMENTS)
 		return push_separately(scope, comparison, is_any ? PREDICATE_OR : PREDICATE_AND, elements,
 							   result);
-	if (is_list && is_any && scope->may_widen)
+	if (is_list && is_any && scope->may_widen &&
+		comparison_keeps_order(comparison->operand, elements->type_oid))
 		return push_span(scope, *comparison, elements, result);
 	return PUSH_NO;
 }

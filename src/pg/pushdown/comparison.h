@@ -17,4 +17,10 @@ extern PushResult comparison_push(const PushScope *scope, const Comparison *comp
 extern PushResult comparison_push_array(const PushScope *scope, const Comparison *comparison,
 										bool is_any, Predicate **result);
 
+/*
+ * Are values of a type still in order once they are converted for a comparison with the operand?
+ * Only then do the least and the greatest of them bound the operands that equal any.
+ */
+extern bool comparison_keeps_order(const Node *operand, Oid type_oid);
+
 #endif							/* LAKE_COMPARISON_H */

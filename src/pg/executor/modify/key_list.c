@@ -17,6 +17,7 @@
 
 #include "compute/predicate.h"
 #include "pg/executor/modify/key_list.h"
+#include "pg/pushdown/comparison.h"
 #include "pg/pushdown/quals.h"
 #include "pg/util/runtime_pg.h"
 
@@ -118,7 +119,7 @@ make_bound_qual(const KeyList *list, Expr *column, bool is_upper)
 	op_input_types(list->opno, &left, &right);
 	opno = get_opfamily_member(list->type->btree_opf, left, right,
 							   is_upper ? BTLessEqualStrategyNumber : BTGreaterEqualStrategyNumber);
-	if (!OidIsValid(opno))
+	if (!OidIsValid(opno) || !comparison_keeps_order((Node *) column, right))
 		return (Expr *) makeBoolConst(true, false);
 	return make_opclause(opno, BOOLOID, false, column,
 						 (Expr *) (is_upper ? list->upper : list->lower),
