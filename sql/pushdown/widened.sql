@@ -124,11 +124,19 @@ SELECT check_all(array_agg(format('%s %s %L', operand, op, string || suffix)))
 FROM unnest('{c, c::text}'::text[]) operand, unnest('{=, <, <=, >, >=, LIKE}'::text[]) op, strings,
   unnest('{"", " ", "%"}'::text[]) suffix;
 
--- A key is stored without padding, so its conditions are exact.
+-- A key is stored without padding, so equality is exact.
 CREATE TABLE keyed (c char(4) PRIMARY KEY) USING iceberg;
 INSERT INTO keyed VALUES ('a '), ('ab');
 SELECT q, compare('SELECT count(*) FROM keyed WHERE ' || q, '{Pushed Filter,Widened Filter}')
 FROM unnest(ARRAY[$$c = 'a  '$$, $$c <> 'a'$$, $$c LIKE 'a'$$, $$c LIKE 'a   '$$]) q;
+
+-- If another engine pads one nevertheless, a DELETE must not mistake it for another value.
+CREATE FOREIGN TABLE as_text (c text NOT NULL) SERVER widened OPTIONS ("table" 'other', create_if_missing 'true');
+CREATE FOREIGN TABLE padded (c char(4) COLLATE "C" NOT NULL) SERVER widened OPTIONS ("table" 'other', primary_key 'c');
+INSERT INTO as_text VALUES ('a   ');
+SELECT q, answer(format('DELETE FROM @ WHERE %s RETURNING 1', q), 'padded')
+FROM unnest(ARRAY[$$c <> 'a'$$, $$c > 'a'$$, $$c::text NOT IN ('a', 'b')$$, $$c::text LIKE 'a_%'$$]) q;
+SELECT count(*) FROM as_text;
 
 -- ---- enums ----
 

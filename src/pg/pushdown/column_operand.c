@@ -207,7 +207,7 @@ column_operand_match(const LakeRelation *relation, Index varno, Node *node, Oper
 		if (!describe_field(column->field, column->type_oid, operand))
 			return false;
 		if (operand->form == STORED_PADDED && primary_key_is_canonical(relation, column))
-			operand->form = STORED_VALUE;
+			operand->form = STORED_KEY;
 		return true;
 	}
 	if (match_member(relation, varno, node, operand))
@@ -245,5 +245,5 @@ column_operand_sort_field(const LakeRelation *relation, Index varno, Node *node,
 	 */
 	if (operand.form == STORED_NANOSECONDS && !lake_truncate_nanoseconds)
 		return operand.field;
-	return operand.form == STORED_VALUE ? operand.field : NULL;
+	return operand.form == STORED_VALUE || operand.form == STORED_KEY ? operand.field : NULL;
 }

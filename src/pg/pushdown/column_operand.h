@@ -13,6 +13,7 @@ typedef enum StoredForm
 	STORED_VALUE,				/* they compare alike */
 	STORED_LABEL,				/* of an enum, so only equality is alike */
 	STORED_PADDED,				/* char(n), with any number of trailing spaces */
+	STORED_KEY,					/* likewise, but looked up without them */
 	STORED_NANOSECONDS			/* of a timestamp, which has microseconds */
 } StoredForm;
 

@@ -146,14 +146,18 @@ list_labels(const PushScope *scope, PredicateOp op, const Operand *operand, Datu
 
 /* ---- single values ---- */
 
-/* Implements column_operand_match() for the operand.  LIKE sees padding even if none is stored. */
+/*
+ * Implements column_operand_match() for the operand.  Equality looks up a char(n) key as we store
+ * it, like a key check.  Any other test could accept a key that another engine has padded, and a
+ * DELETE would then remove a row that does not match.
+ */
 static bool
 match_column(const PushScope *scope, const Comparison *comparison, Operand *operand)
 {
 	if (!column_operand_match(scope->relation, scope->varno, comparison->operand, operand))
 		return false;
-	if (operand->type_oid == BPCHAROID && comparison->op >= PREDICATE_LIKE)
-		operand->form = STORED_PADDED;
+	if (operand->form == STORED_KEY)
+		operand->form = comparison->op == PREDICATE_EQ ? STORED_VALUE : STORED_PADDED;
 	return true;
 }
 
