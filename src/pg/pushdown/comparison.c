@@ -17,6 +17,7 @@
 #include "nodes/nodeFuncs.h"
 #include "utils/array.h"
 #include "utils/catcache.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
@@ -112,11 +113,22 @@ satisfies(const FormData_pg_enum *member, PredicateOp op, const FormData_pg_enum
 		(op == PREDICATE_LT || op == PREDICATE_LE);
 }
 
+/*
+ * Returns the members of an enum.  ALTER TYPE ... ADD VALUE does not lock the tables that use it,
+ * so a transaction that already has their locks may not have learned of a new member.
+ */
+static CatCList *
+current_members(Oid type_oid)
+{
+	AcceptInvalidationMessages();
+	return SearchSysCacheList1(ENUMTYPOIDNAME, ObjectIdGetDatum(type_oid));
+}
+
 /* Returns an inequality of enums as the list of the labels that satisfy it. */
 static Predicate *
 list_labels(const PushScope *scope, PredicateOp op, const Operand *operand, Datum value)
 {
-	CatCList   *members = SearchSysCacheList1(ENUMTYPOIDNAME, ObjectIdGetDatum(operand->type_oid));
+	CatCList   *members = current_members(operand->type_oid);
 	LakeValue  *labels = lake_alloc_array(scope->arena, members->n_members + 1, sizeof *labels);
 	Form_pg_enum bound = NULL;
 	int			count = 0;
