@@ -3,6 +3,19 @@
 
 CREATE TYPE pair AS (x integer, y text);
 CREATE TYPE grade AS ENUM ('low', 'medium', 'high');
+CREATE DOMAIN rating AS grade;
+CREATE DOMAIN code AS char(4);
+CREATE DOMAIN moment AS timestamptz(3);
+CREATE DOMAIN due_date AS date;
+
+-- Its labels sort in the opposite order of its values.
+CREATE TYPE letter AS ENUM ('x', 'w', 'v', 'u', 't', 's', 'r', 'q', 'p', 'o', 'n', 'm',
+	'l', 'k', 'j', 'i', 'h', 'g', 'f', 'e', 'd', 'c', 'b', 'a');
+
+CREATE FUNCTION repeat_array(elements anyarray, copies integer) RETURNS anyarray
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
+	SELECT array_agg(element) FROM unnest(elements) element, generate_series(1, copies)
+$$;
 
 -- Rows that depend only on the arguments.  No two values are equal but print
 -- differently (0 and -0), since min() or DISTINCT could return either.

@@ -16,6 +16,7 @@ import cleanup
 import cleanup_tables
 import clone_family
 import clones
+import column_types
 import delta_transactions
 import evolution
 import guards
@@ -38,6 +39,7 @@ import undo_tables
 SOURCES = {"transactions": (transactions.script, 20),
            "delta": (delta_transactions.script, 5),
            "evolution": (evolution.script, 5),
+           "types": (column_types.script, 8),
            "keys": (keys.script, 10),
            "hudi": (hudi_keys.script, 4),
            "history": (history.script, 30),
@@ -61,6 +63,9 @@ REQUIRED = {
         **{("vector joins", name): 1 for name in ("UPDATE", "DELETE", "MERGE")}},
     "delta": {("compared", name): 10 for name in ("SELECT", "INSERT", "UPDATE", "DELETE", "COMMIT")},
     "evolution": {("compared", "ALTER"): 30},
+    "types": {
+        **{("compared", name): 10 for name in ("UPDATE", "DELETE", "CALL")},
+        **{("scans", name): 4 for name in plans.SCAN_FEATURES}},
     "keys": {("compared", "ON CONFLICT"): 50, ("compared", "UPDATE"): 10, ("compared", "COMMIT"): 30,
              ("equal errors", "23505"): 20, ("equal errors", "21000"): 3},
     "hudi": {("compared", "ON CONFLICT"): 15, ("compared", "UPDATE"): 3, ("compared", "COMMIT"): 10},

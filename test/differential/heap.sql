@@ -33,6 +33,14 @@ CREATE PROCEDURE create_alias(name text, server text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE VIEW %I AS TABLE %I', name || '_alias', name))
 $$;
 
+CREATE PROCEDURE create_raw_alias(name text, server text) LANGUAGE sql AS $$
+	SELECT run(format('CREATE VIEW %I AS TABLE %I', name || '_raw', name))
+$$;
+
+CREATE PROCEDURE overwrite_rows(name text, query text, condition text) LANGUAGE sql AS $$
+	SELECT run(format('DELETE FROM %I WHERE %s; INSERT INTO %1$I %3$s', name, condition, query))
+$$;
+
 CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE TABLE %I AS TABLE %I', name || '_tag', name))
 $$;

@@ -29,6 +29,12 @@ TYPES = {
     "numeric(30, 1)": (lambda n: [f"{(n - 3) * 2 ** 64}", f"{(n - 3) * 2 ** 64}.0"], ["bucket(3, {})"]),
     "date": (lambda n: [f"{EPOCH + datetime.timedelta(9 * (n - 3)):%Y-%m-%d}"], ["month({})", "{}"]),
     "timestamp": (lambda n: [str(EPOCH + datetime.timedelta(n // 2 - 1, 0, n % 2))], ["day({})"]),
+    "timestamptz(3)": (lambda n: [f"{EPOCH + datetime.timedelta(n // 2 - 1, 0, n % 2 * 1000)}+00"], ["day({})"]),
+    "smallint": (lambda n: [str(n - 3)], ["{}", "bucket(3, {})"]),
+    "label": (lambda n: ["é" * (n // 4) + " " * (n % 4)], ["truncate(1, {})", "bucket(2, {})"]),
+    "char(8)": (lambda n: [(text := " " * (n % 3) + "a" * (n // 6 + 1) + "!" * (n // 3 % 2)), text + " "],
+                ["{}", "truncate(2, {})", "bucket(2, {})"]),
+    "letter": (lambda n: [chr(ord("a") + n)], ["{}", "bucket(2, {})"]),
 }
 
 

@@ -75,6 +75,16 @@ CREATE PROCEDURE create_alias(name text, server text) LANGUAGE sql AS $$
 		name || '_alias', column_list(2), server, table_options(name, server, 'file://%s//%s/')))
 $$;
 
+-- Makes it available as <name>_raw, with the types that its own columns map to.
+CREATE PROCEDURE create_raw_alias(name text, server text) LANGUAGE sql AS $$
+	SELECT run(format('CREATE FOREIGN TABLE %I () SERVER %I OPTIONS (%s)',
+		name || '_raw', server, table_options(name, server)))
+$$;
+
+CREATE PROCEDURE overwrite_rows(name text, query text, condition text) LANGUAGE sql AS $$
+	SELECT lake.overwrite(name::regclass, query, condition)
+$$;
+
 -- Makes the table's current rows available as <name>_tag.
 CREATE PROCEDURE create_tag(name text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE VIEW %I AS SELECT * FROM lake.at(NULL::%I, ref => %L)',

@@ -1,5 +1,6 @@
 """Steers the planner toward vector nodes, and finds out what a plan has exercised."""
 import json
+import re
 
 # A vector node has a fixed startup cost, which small tables repay only if rows
 # are expensive.
@@ -19,6 +20,10 @@ REPORT_WRITERS = "client_min_messages = debug2"
 
 JOIN_TYPES = ["Inner", "Left", "Right", "Full", "Semi", "Anti", "Right Semi", "Right Anti"]
 INPUTS = ["Append", "Subquery Scan", "Seq Scan", "LakeVectorAgg", "LakeVectorHashJoin"]
+# name -> pattern of a plan
+SCAN_FEATURES = {
+    "widened": '"Widened Filter"', "skipped partitions": '"Files Skipped By Partition": [1-9]',
+    "skipped by bounds": '"Files Skipped By Bounds": [1-9]', "top-N": '"Top-N Key"'}
 
 
 def has_parallel_writers(notices):
@@ -69,6 +74,7 @@ def features(notices):
     """Returns the set of features of the plans that auto_explain has reported."""
     found = set()
     for notice in notices:
+        found.update(("scans", name) for name, pattern in SCAN_FEATURES.items() if re.search(pattern, notice))
         if "  plan:\n" not in notice or "LakeVector" not in notice:
             continue
         for node, ancestors in walk(json.loads(notice.split("  plan:\n", 1)[1])["Plan"]):
