@@ -101,6 +101,11 @@ CREATE TABLE loose (:columns) :by_expression;
 CREATE TABLE lake_table (:columns) USING :method;
 CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
 CREATE TABLE lake_part (:columns) USING :method;
+-- Only this enum keeps the built-in operators, which a scan evaluates itself.
+CREATE TYPE state AS ENUM ('open', 'closed');
+SELECT CASE WHEN :lake THEN $$iceberg WITH (partition_by = 's, e, bucket(2, o)', sort_by = 'o, d')$$
+  ELSE 'heap' END AS by_enums \gset
+CREATE TABLE lake_enums (:columns, s state DEFAULT 'open', PRIMARY KEY (s, e, id)) USING :by_enums;
 CREATE TABLE lake_root (:columns) :by_expression;
 ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);
 CREATE TABLE heap_part PARTITION OF lake_root FOR VALUES FROM (10000) TO (20000);
@@ -154,7 +159,7 @@ END $$;
 CREATE FUNCTION as_author(command text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql
   AS 'BEGIN EXECUTE command; END';
 CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored');
-SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part')$$ FROM generate_series(1, 3) \gexec
+SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part', 'lake_enums')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);
 INSERT INTO shared VALUES (1, '2000-01-01');
 

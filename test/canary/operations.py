@@ -165,6 +165,26 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
     "UPDATE {t}_lake SET v = 1 WHERE id = (SELECT min(id) FROM {t}_lake)",
 ], WRITE, EVERYONE)
 
+# A scan evaluates the literals of a widened condition a second time, and looks up the labels of enums.
+WIDENED = """d + (SELECT min(id) FROM secured)::dom > 1 AND at + interval '1 month' > current_date
+    AND (s < 'closed' AND e::text = 'ok' OR id - 1 > 0)"""
+ENUM_JOIN = "t.s = s.s AND t.o = s.o AND t.id + 1 = s.id"
+ENUM_MERGE = f"MERGE INTO {{t}} t USING {{t}} s ON {ENUM_JOIN} WHEN MATCHED THEN DELETE"
+READS_AND_WRITES += each("lake_enums", [
+    "CALL add_rows('{t}')",
+    f"UPDATE {{t}} SET v = 1, o = 'a' WHERE {WIDENED}; DELETE FROM {{t}} WHERE s < 'closed'",
+    f"DELETE FROM {{t}} t USING {{t}} s WHERE {ENUM_JOIN}",
+    "SELECT * FROM {t} WHERE o < 'b' ORDER BY s, e, o LIMIT 1",
+], SAME, EVERYONE) + each("lake_enums", calls(
+    f"merge('{ENUM_MERGE}')",
+), ENUM_MERGE, EVERYONE) + each("lake_enums", calls(
+    f"overwrite('{{t}}', 'SELECT {COLUMNS} FROM {{t}} WHERE false', $$s < 'closed' AND d + 1 > 1$$)",
+    f"overwrite_partitions('{{t}}', 'SELECT {COLUMNS} FROM {{t}}')",
+), WRITE, EVERYONE) + each("lake_enums", calls(
+    """rewrite_data_files('{t}', 'sort', options => '{"rewrite-all": "true"}', "where" => $$s < 'closed'$$)""",
+    "partitions('{t}')",
+)) + once(calls("""mirror('unmirrored', 'lake', '{"partition_by": "e", "sort_by": "o"}')"""))
+
 FIRST = "(SELECT snapshot_id FROM lake.snapshots('{t}') ORDER BY committed_at LIMIT 1)"
 HISTORY = calls(
     f"rollback_to_snapshot('{{t}}', {FIRST})",
@@ -396,6 +416,10 @@ WITH_PLAN = {
         as_author("CREATE VIEW n AS " + SUBQUERY) + "; " + EXPLAIN + "TABLE n",
         as_author("CREATE VIEW n WITH (security_barrier) AS " + LATERAL) + "; " + EXPLAIN + "TABLE n",
     ], SAME, EVERYONE),
+    "Widened Filter": each("lake_enums", [
+        f"EXPLAIN ANALYZE SELECT * FROM {{t}} WHERE {WIDENED}",
+        as_author(f"CREATE VIEW n AS SELECT * FROM {{t}} WHERE {WIDENED}") + "; EXPLAIN ANALYZE TABLE n",
+    ], SAME, EVERYONE),
     "Search Cond: .* = ANY": each("lake_table", [
         EXPLAIN + "SELECT count(*) FROM {t} x JOIN lake_keyed y ON x.d = ANY (y.a)",
         EXPLAIN + "SELECT count(*) FROM {t} x JOIN secured y ON x.id = ANY (y.a)",
@@ -420,7 +444,9 @@ COMMITTED = once(["ANALYZE", "VACUUM (FULL, ANALYZE)"], SAME, [SUPERUSER]) + onc
 ])
 
 # On a heap table, MAINTAIN never runs the owner's code as its holder, so these have no twins.
-MAINTENANCE = each("lake_keyed lake_part", calls(
+MAINTENANCE = each("lake_enums", calls(
+    """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}')""",
+), None, MAINTAINER) + each("lake_keyed lake_part", calls(
     """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}')""",
     "rewrite_position_delete_files('{t}')", "rewrite_manifests('{t}')",
     "expire_snapshots('{t}')", "remove_orphan_files('{t}')",
