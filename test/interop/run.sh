@@ -125,6 +125,8 @@ check_iceberg()
 check_others()
 {
 	compare plain_parquet "comparing plain Parquet files" "$written"
+	PYTHONPATH=$PYTHONPATH:test/differential \
+		compare nanoseconds "filtering and deleting by timestamps with nanoseconds" "$written"
 	compare hudi_pins "reading a Hudi table while Spark writes it" "$written"
 	compare hudi_writes "writing Hudi tables, alone and beside Spark" "$written"
 	compare three_formats "writing and rolling back all three formats beside Spark" \
