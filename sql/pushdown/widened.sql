@@ -85,6 +85,14 @@ SELECT compare('SELECT count(*) FROM @ WHERE tz = ANY (local_times(101))');
 SELECT updated FROM unnest('{101, 100001}'::int[]) count, lake.merge(format(
   'MERGE INTO lake USING unnest(local_times(%s)) s (at) ON tz = at AND id = 1
    WHEN MATCHED THEN UPDATE SET d = at', count));
+-- A merge join would miss 03:00 after 02:30, so a subquery must not be turned into a join.
+CALL on_both('DELETE FROM @ WHERE id = 2');
+CALL on_both($$INSERT INTO @ (tz) SELECT unnest(local_times(900)) + interval '1 day'$$);
+CREATE TABLE outer_times AS SELECT at FROM unnest(local_times(200)) at WHERE at <> '2025-03-30 03:30';
+ANALYZE outer_times;
+SET enable_nestloop = off;
+SELECT compare('SELECT sum((SELECT count(*) FROM @ WHERE tz = at)) FROM outer_times');
+RESET enable_nestloop;
 
 -- ---- numbers ----
 

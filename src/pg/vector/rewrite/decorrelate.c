@@ -176,6 +176,25 @@ collects_in_scan_order(Node *node, void *arg)
 	return expression_tree_walker(node, collects_in_scan_order, arg);
 }
 
+/*
+ * Tree walker that finds an equality of a local time and an instant, or its negation.  As a join
+ * clause, PostgreSQL could merge on it, which loses rows next to the times that the clocks skip.
+ */
+static bool
+equates_time_types(Node *node, void *arg)
+{
+	Oid			function;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, equates_time_types, arg, 0);
+	function = IsA(node, OpExpr) ? get_opcode(((OpExpr *) node)->opno) : InvalidOid;
+	return function == F_TIMESTAMP_EQ_TIMESTAMPTZ || function == F_TIMESTAMPTZ_EQ_TIMESTAMP ||
+		function == F_TIMESTAMP_NE_TIMESTAMPTZ || function == F_TIMESTAMPTZ_NE_TIMESTAMP ||
+		expression_tree_walker(node, equates_time_types, arg);
+}
+
 bool
 decorrelate_is_possible(const QueryLevel *level)
 {
@@ -198,7 +217,8 @@ decorrelate_is_possible(const QueryLevel *level)
 	/* The second query, with its "WHERE false", must not be converted again. */
 	return !(query->jointree->quals != NULL && IsA(query->jointree->quals, Const)) &&
 		count_lake_scans(level) > 0 && !evaluation_needs_input_order(level) &&
-		!query_has_side_effects(query) && !may_find_too_much(level);
+		!query_has_side_effects(query) && !may_find_too_much(level) &&
+		!equates_time_types((Node *) query, NULL);
 }
 
 /* ---- outer references ---- */
