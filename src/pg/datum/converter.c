@@ -107,10 +107,10 @@ check_domain(ColumnConverter *converter, const Datum *values, const bool *nulls,
 		domain_check_value(converter->trusted_check, values[i], nulls[i]);
 }
 
-uint32
-converter_convert(ColumnConverter *converter, const LakeVector *vector,
-				  const uint32 *selection, uint32 count, Size budget,
-				  MemoryContext context, Datum *values, bool *nulls)
+/* Does all of converter_convert() except checking the converter's own domain. */
+static uint32
+convert_to_base(ColumnConverter *converter, const LakeVector *vector, const uint32 *selection,
+				uint32 count, Size budget, MemoryContext context, Datum *values, bool *nulls)
 {
 	if (vector->layout != converter->layout)
 		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
@@ -131,15 +131,25 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 		if (converter->coercion != NULL)
 			coercion_apply(converter->coercion, values, nulls, count, context);
 	}
+	return count;
+}
+
+uint32
+converter_convert(ColumnConverter *converter, const LakeVector *vector,
+				  const uint32 *selection, uint32 count, Size budget,
+				  MemoryContext context, Datum *values, bool *nulls)
+{
+	count = convert_to_base(converter, vector, selection, count, budget, context, values, nulls);
 	if (converter->checks_domain)
 		check_domain(converter, values, nulls, count);
 	return count;
 }
 
-uint32_t
-column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
-						 const uint32_t *selection, uint32_t count, Size budget,
-						 MemoryContext context, Datum *values, bool *nulls)
+/* Converts within an error context that names the column and redacts its values. */
+static uint32
+convert_column(ColumnConverter *converter, const LakeVector *vector, const uint32 *selection,
+			   uint32 count, Size budget, MemoryContext context, Datum *values, bool *nulls,
+			   bool checks_domain)
 {
 	ErrorContextCallback redaction = {
 		.previous = error_context_stack,
@@ -149,9 +159,28 @@ column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
 
 	error_context_stack = &redaction;
 	lake_context_push(&error_context, "converting column", converter->column_name);
-	count = converter_convert(converter, vector, selection, count, budget,
-							  context, values, nulls);
+	count = convert_to_base(converter, vector, selection, count, budget, context, values, nulls);
+	if (checks_domain)
+		check_domain(converter, values, nulls, count);
 	lake_context_pop(&error_context);
 	error_context_stack = redaction.previous;
 	return count;
+}
+
+uint32_t
+column_converter_convert(ColumnConverter *converter, const LakeVector *vector,
+						 const uint32_t *selection, uint32_t count, Size budget,
+						 MemoryContext context, Datum *values, bool *nulls)
+{
+	return convert_column(converter, vector, selection, count, budget, context, values, nulls,
+						  converter->checks_domain);
+}
+
+uint32
+column_converter_convert_base(ColumnConverter *converter, const LakeVector *vector,
+							  const uint32 *selection, uint32 count, Size budget,
+							  MemoryContext context, Datum *values, bool *nulls)
+{
+	return convert_column(converter, vector, selection, count, budget, context, values, nulls,
+						  false);
 }

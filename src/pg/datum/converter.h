@@ -101,6 +101,11 @@ extern uint32_t column_converter_convert(ColumnConverter *converter,
 										 MemoryContext context,
 										 Datum *values, bool *nulls);
 
+/* Like column_converter_convert(), but leaves it to the caller to check the column's own domain. */
+extern uint32 column_converter_convert_base(ColumnConverter *converter, const LakeVector *vector,
+											const uint32 *selection, uint32 count, Size budget,
+											MemoryContext context, Datum *values, bool *nulls);
+
 /* Like column_converter_convert(), but sets up no error context. */
 extern uint32 converter_convert(ColumnConverter *converter,
 								const LakeVector *vector,

@@ -17,6 +17,7 @@
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "utils/builtins.h"
@@ -134,10 +135,10 @@ compare_names(const ListCell *a, const ListCell *b)
 				  lfirst_node(DomainConstraintState, b)->name);
 }
 
-DomainCheck *
-domain_check_create(MemoryContext context, Oid domain)
+/* Returns a palloc'd DomainCheck whose constraints have not been compiled. */
+static DomainCheck *
+read_constraints(Oid domain)
 {
-	MemoryContext caller = MemoryContextSwitchTo(context);
 	DomainCheck *check = palloc0(sizeof *check);
 
 	/* A constraint can rely on those of its base type, and on earlier names. */
@@ -150,10 +151,19 @@ domain_check_create(MemoryContext context, Oid domain)
 		list_sort(check->constraints, compare_names);
 		check->constraints = list_concat(check->constraints, later);
 	}
+	check->domain = domain;
+	return check;
+}
+
+DomainCheck *
+domain_check_create(MemoryContext context, Oid domain)
+{
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	DomainCheck *check = read_constraints(domain);
+
 	foreach_ptr(DomainConstraintState, constraint, check->constraints)
 		constraint->check_exprstate = ExecInitExpr(expression_planner(constraint->check_expr),
 												   NULL);
-	check->domain = domain;
 	check->context = CreateStandaloneExprContext();
 	MemoryContextSwitchTo(caller);
 	return check;
@@ -180,6 +190,40 @@ domain_check_value(DomainCheck *check, Datum value, bool is_null)
 					errdomainconstraint(check->domain, constraint->name));
 	}
 	ReScanExprContext(check->context);
+}
+
+/* Tree mutator that replaces VALUE with the expression arg. */
+static Node *
+replace_value(Node *node, void *arg)
+{
+	if (node != NULL && IsA(node, CoerceToDomainValue))
+		return (Node *) makeRelabelType(arg, exprType(node), exprTypmod(node), exprCollation(node),
+										COERCE_IMPLICIT_CAST);
+	return expression_tree_mutator(node, replace_value, arg);
+}
+
+List *
+domain_check_conditions(Expr *value)
+{
+	DomainCheck *check = read_constraints(exprType((Node *) value));
+	List	   *conditions = NIL;
+
+	if (check->not_null)
+	{
+		NullTest   *test = makeNode(NullTest);
+
+		test->arg = value;
+		test->nulltesttype = IS_NOT_NULL;
+		test->location = -1;
+		conditions = list_make1(test);
+	}
+	foreach_ptr(DomainConstraintState, constraint, check->constraints)
+	{
+		Node	   *condition = replace_value((Node *) constraint->check_expr, value);
+
+		conditions = lappend(conditions, expression_planner((Expr *) condition));
+	}
+	return conditions;
 }
 
 bool

@@ -4,7 +4,7 @@
 #ifndef LAKE_DOMAIN_CHECK_H
 #define LAKE_DOMAIN_CHECK_H
 
-#include "nodes/nodes.h"
+#include "nodes/primnodes.h"
 
 typedef struct DomainCheck DomainCheck;
 
@@ -16,6 +16,12 @@ extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
 
 /* Raises 23502 or 23514 if a value violates one of them. */
 extern void domain_check_value(DomainCheck *check, Datum value, bool is_null);
+
+/*
+ * Returns the same constraints as a list of planned conditions on a value of a domain type.  The
+ * value is valid unless one of them is false.  They must be evaluated in this order.
+ */
+extern List *domain_check_conditions(Expr *value);
 
 /* Does this type itself have a constraint that domain_check_create() leaves out? */
 extern bool domain_check_is_partial(Oid type_oid);

@@ -211,6 +211,13 @@ column_converter_checks_domains(const ColumnConverter *converter)
 	return converter->domain_parts != NIL;
 }
 
+bool
+column_converter_checks_own_domain(const ColumnConverter *converter)
+{
+	return converter->checks_domain && list_length(converter->domain_parts) == 1 &&
+		converter->validated_types == NIL;
+}
+
 void
 column_converter_ignore_domains(ColumnConverter *converter)
 {

@@ -20,6 +20,9 @@ extern ColumnConverter *column_converter_create(MemoryContext context,
 /* Returns whether conversion evaluates domain constraints, at any depth. */
 extern bool column_converter_checks_domains(const ColumnConverter *converter);
 
+/* Are those exactly the constraints that domain_check_conditions() returns for its type? */
+extern bool column_converter_checks_own_domain(const ColumnConverter *converter);
+
 /*
  * Disables domain checks other than those of input functions, for values that
  * no query result depends on.

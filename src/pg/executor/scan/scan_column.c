@@ -44,6 +44,7 @@ typedef struct ColumnInput
 	MemoryContext context;		/* for Datums */
 	Size		budget;			/* for them; 0 for the rest of RUN_BYTES */
 	const LakeVector *vector;	/* if not NULL, replaces the reader's column */
+	bool		skips_domain;	/* does the caller check the column's domain? */
 } ColumnInput;
 
 /* Returns how many bytes of RUN_BYTES are still available. */
@@ -71,6 +72,10 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 
 	if (column->json_route != NULL)
 		count = scan_member_search(column, vector, selection, first, count, budget);
+	else if (input->skips_domain)
+		count = column_converter_convert_base(column->converter, vector, selection, count, budget,
+											  input->context, column->values + first,
+											  column->nulls + first);
 	else
 		count = column_converter_convert(column->converter, vector, selection, count, budget,
 										 input->context, column->values + first,
@@ -134,7 +139,7 @@ try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 {
 	ConvertRequest request = {column, input, first, count};
 
-	if (column_converter_checks_domains(column->converter))
+	if (column_converter_checks_domains(column->converter) && !input->skips_domain)
 		return 0;
 	(void) task_reader_column_rows(input->reader, input->index, NULL, 0);
 	if (column->converter->has_resources)
@@ -290,11 +295,16 @@ scan_column_try(LakeScan *scan, ScanColumn *column)
 
 bool
 scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, uint32 count,
-				  bool missing_ok, Size *max_bytes, Datum *values, bool *nulls)
+				  int flags, Size *max_bytes, Datum *values, bool *nulls)
 {
-	ColumnInput input = {scan->binding.reader, column->input, rows,
-		CurrentMemoryContext,
-	Max(*max_bytes, 1)};
+	ColumnInput input = {
+		.reader = scan->binding.reader,
+		.index = column->input,
+		.selection = rows,
+		.context = CurrentMemoryContext,
+		.budget = Max(*max_bytes, 1),
+		.skips_domain = (flags & FETCH_SKIP_DOMAIN) != 0
+	};
 	Size		before = MemoryContextMemAllocated(input.context, false);
 	ScanColumn	target = *column;
 	uint32		converted;
@@ -302,7 +312,7 @@ scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, 
 	target.values = values;
 	target.nulls = nulls;
 	CHECK_FOR_INTERRUPTS();
-	converted = missing_ok ? try_convert(&target, &input, 0, count) :
+	converted = (flags & FETCH_MISSING_OK) ? try_convert(&target, &input, 0, count) :
 		convert(&target, &input, 0, count);
 	*max_bytes -= Min(*max_bytes,
 					  Max(MemoryContextMemAllocated(input.context, false), before) - before);
@@ -314,13 +324,14 @@ static bool
 fetch_for_whole_row(LakeScan *scan, ScanColumn *column, const uint32 *rows, uint32 count,
 					bool missing_ok, Size *max_bytes)
 {
-	if (scan_column_fetch(scan, column, rows, count, missing_ok || column->is_unused, max_bytes,
-						  column->values, column->nulls))
+	int			flags = missing_ok ? FETCH_MISSING_OK : 0;
+
+	if (scan_column_fetch(scan, column, rows, count, column->is_unused ? FETCH_MISSING_OK : flags,
+						  max_bytes, column->values, column->nulls))
 		return true;
 	return column->is_unused && count == 1 &&
 		(set_placeholder(scan, column, 0) ||
-		 scan_column_fetch(scan, column, rows, 1, missing_ok, max_bytes, column->values,
-						   column->nulls));
+		 scan_column_fetch(scan, column, rows, 1, flags, max_bytes, column->values, column->nulls));
 }
 
 bool

@@ -21,14 +21,18 @@ extern void scan_column_convert(LakeScan *scan, ScanColumn *column);
  */
 extern bool scan_column_try(LakeScan *scan, ScanColumn *column);
 
+/* Flags of scan_column_fetch() */
+#define FETCH_MISSING_OK	0x01
+#define FETCH_SKIP_DOMAIN	0x02	/* see column_converter_convert_base() */
+
 /*
  * Converts count rows of the reader's batch into values and nulls, allocating in
- * the current memory context.  If missing_ok is set, returns false in the cases
+ * the current memory context.  With FETCH_MISSING_OK, returns false in the cases
  * where scan_column_try() does, instead of raising an error.  It also returns false
  * if the values exceed max_bytes, which is reduced by their size.
  */
 extern bool scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows,
-							  uint32 count, bool missing_ok, Size *max_bytes, Datum *values,
+							  uint32 count, int flags, Size *max_bytes, Datum *values,
 							  bool *nulls);
 
 /* Likewise for the whole rows of a table, in which the columns that are not read are null. */

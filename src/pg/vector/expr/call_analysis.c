@@ -104,13 +104,14 @@ print_arguments(Call *call)
 	copy = (FuncExpr *) copyObject(call->expr);
 	foreach(cell, copy->args)
 	{
-		Oid			type = exprType(lfirst(cell));
+		Oid			type = getBaseType(exprType(lfirst(cell)));
 		CoerceViaIO *cast;
 
 		if (type == TEXTOID || type == VARCHAROID)
 			continue;
 		/* An extension's output function might be volatile. */
-		if (type >= FirstGenbkiObjectId || type == RECORDOID || type == RECORDARRAYOID)
+		if ((type >= FirstGenbkiObjectId && !type_is_enum(type)) ||
+			type == RECORDOID || type == RECORDARRAYOID)
 			return false;
 		cast = makeNode(CoerceViaIO);
 		cast->arg = lfirst(cell);

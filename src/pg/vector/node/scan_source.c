@@ -58,7 +58,7 @@ typedef struct ScanSource
 {
 	BatchSource source;
 	LakeScan   *scan;
-	VectorType **types;			/* by attribute; created on first use */
+	WordLoader **loaders;		/* by attribute; created on first use */
 	ExprScope  *scope;
 	List	   *quals;
 	bool		needs_row_filter;	/* the quals could not be compiled */
@@ -104,14 +104,14 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
 	if (unlikely(column < 0))
 		return scan_fetch_row_identity(self->scan, column + 1, rows, count, attempt);
-	if (unlikely(self->types[column] == NULL))
+	if (unlikely(self->loaders[column] == NULL))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(self->memory.parent);
 
-		self->types[column] = vector_type_create(TupleDescAttr(scan_desc(self), column)->atttypid);
+		self->loaders[column] = word_loader_create(self->scan, column);
 		MemoryContextSwitchTo(caller);
 	}
-	return scan_fetch_words(self->scan, column, self->types[column], rows, count,
+	return scan_fetch_words(self->scan, self->loaders[column], rows, count,
 							self->is_filtering || attempt->defers_errors, attempt);
 }
 
@@ -257,13 +257,13 @@ test_keys(ScanSource *self, ColumnFilter *entry, uint32 *rows, uint32 *count)
 static bool
 test_codes(ScanSource *self, ColumnFilter *entry, uint32 *rows, uint32 *count)
 {
-	const VectorType *type = self->types[entry->attribute];
+	const WordLoader *loader = self->loaders[entry->attribute];
 	const LakeVector *vector;
 	WordMapping mapping;
 
-	if (*count < VECTOR_ROWS || type == NULL)
+	if (*count < VECTOR_ROWS || loader == NULL)
 		return false;
-	vector = scan_fetch_vector(self->scan, entry->attribute, type, self->rows, *count, &mapping);
+	vector = scan_fetch_vector(self->scan, loader, self->rows, *count, &mapping);
 	if (vector == NULL || vector->dict == NULL || vector->nulls != NULL)
 		return false;
 	if (entry->dictionary_id != vector->dict->id || entry->version != entry->filter->version)
@@ -388,6 +388,18 @@ filter_slice(ScanSource *self, bool may_stop)
 	MemoryContextSwitchTo(caller);
 }
 
+/* Frees the cached results of the quals and of the constraints of domains. */
+static void
+clear_caches(ScanSource *self)
+{
+	expr_scope_rewind(self->scope);
+	for (int i = 0; i < scan_desc(self)->natts; i++)
+	{
+		if (self->loaders[i] != NULL && self->loaders[i]->domain != NULL)
+			domain_test_rewind(self->loaders[i]->domain);
+	}
+}
+
 /* Advances to the reader's next batch.  Returns false at the end. */
 static bool
 next_input(ScanSource *self)
@@ -402,7 +414,7 @@ next_input(ScanSource *self)
 	MemoryContextSwitchTo(caller);
 	if (self->input_count == 0)
 	{
-		expr_scope_rewind(self->scope);
+		clear_caches(self);
 		batch_memory_release(&self->memory);
 	}
 	return self->input_count > 0;
@@ -453,7 +465,7 @@ scan_source_rewind(BatchSource *source)
 	self->input_count = self->input_done = 0;
 	self->accepted_count = self->returned_count = 0;
 	self->untested_count = self->tested_count = 0;
-	expr_scope_rewind(self->scope);
+	clear_caches(self);
 }
 
 List *
@@ -488,7 +500,7 @@ scan_source_create(ForeignScanState *node)
 			scan_source_fetch_elements
 	};
 	self->scan = node->fdw_state;
-	self->types = palloc0(sizeof *self->types * scan_desc(self)->natts);
+	self->loaders = palloc0(sizeof *self->loaders * scan_desc(self)->natts);
 	self->scope = expr_scope_create(&node->ss, 0);
 	/* A subplan must not be run through two expression states. */
 	self->needs_row_filter = !vector_expr_is_supported((Node *) quals, false);

@@ -3,13 +3,15 @@
  *
  * Numbers, dates and timestamps are mapped directly.  Other types, and batches
  * with a value that is out of the ordinary, are converted to Datums as in a
- * scan that returns rows, and with the same errors.
+ * scan that returns rows, and with the same errors.  The values of a domain are loaded like those
+ * of its base type, and then tested together.
  */
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
 
 #include "pg/datum/coerce.h"
+#include "pg/datum/to_datum.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_column.h"
@@ -30,15 +32,14 @@ map_integers(const VectorType *type, WordMapping *mapping)
 
 /*
  * Finds the mapping that agrees with the column's converter, if there is one.  The precision of a
- * timestamp remains to be checked.
+ * timestamp and the constraints of a domain remain to be checked.
  */
 static bool
 find_mapping(const ColumnConverter *converter, const VectorType *type, WordMapping *mapping)
 {
 	int64		max;
 
-	if (converter->checks_domain ||
-		(converter->coercion != NULL && type->base != TIMESTAMPOID && type->base != TIMESTAMPTZOID))
+	if (converter->coercion != NULL && type->base != TIMESTAMPOID && type->base != TIMESTAMPTZOID)
 		return false;
 	switch (converter->type->kind)
 	{
@@ -72,13 +73,13 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 
 static WordColumn
 fetch_datums(LakeScan *scan, ScanColumn *column, const VectorType *type, const uint32 *rows,
-			 uint32 count, bool missing_ok, BatchAttempt *attempt)
+			 uint32 count, int flags, BatchAttempt *attempt)
 {
 	Datum	   *values = palloc(count * sizeof *values);
 	bool	   *nulls = palloc(count);
 	WordColumn	result;
 
-	attempt->is_abandoned = !scan_column_fetch(scan, column, rows, count, missing_ok,
+	attempt->is_abandoned = !scan_column_fetch(scan, column, rows, count, flags,
 											   &attempt->bytes_left, values, nulls);
 	if (attempt->is_abandoned)
 		return word_null_column();
@@ -99,15 +100,26 @@ find_column(const LakeScan *scan, int attribute)
 	return NULL;
 }
 
-const LakeVector *
-scan_fetch_vector(LakeScan *scan, int attribute, const VectorType *type, const uint32 *rows,
-				  uint32 count, WordMapping *mapping)
+WordLoader *
+word_loader_create(const LakeScan *scan, int attribute)
 {
-	const ScanColumn *column = find_column(scan, attribute);
+	TupleDesc	desc = scan->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor;
+	WordLoader *loader = palloc0(sizeof *loader);
+
+	loader->attribute = attribute;
+	loader->type = vector_type_create(TupleDescAttr(desc, attribute)->atttypid);
+	return loader;
+}
+
+const LakeVector *
+scan_fetch_vector(LakeScan *scan, const WordLoader *loader, const uint32 *rows, uint32 count,
+				  WordMapping *mapping)
+{
+	const ScanColumn *column = find_column(scan, loader->attribute);
 	const LakeVector *vector;
 	LakeErrorContext errctx;
 
-	if (column == NULL || !find_mapping(column->converter, type, mapping))
+	if (column == NULL || !find_mapping(column->converter, loader->type, mapping))
 		return NULL;
 	lake_context_push(&errctx, "scanning", scan->version.title);
 	vector = task_reader_column_rows(scan->binding.reader, column->input, rows, count);
@@ -115,27 +127,57 @@ scan_fetch_vector(LakeScan *scan, int attribute, const VectorType *type, const u
 	return vector;
 }
 
-WordColumn
-scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const uint32 *rows,
-				 uint32 count, bool missing_ok, BatchAttempt *attempt)
+/* Maps the rows of a vector to *result.  Returns false if its converter must decide on a value. */
+static bool
+map_words(const ColumnConverter *converter, const LakeVector *vector, const WordMapping *mapping,
+		  const uint32 *rows, uint32 count, WordColumn *result)
 {
-	ScanColumn *column = find_column(scan, attribute);
-	const Coercion *coercion;
-	const LakeVector *vector;
+	return vector_words_load(lake_current_arena(), vector, mapping, rows, count, result) &&
+		(converter->coercion == NULL ||
+		 coercion_passes_times(converter->coercion, (const Datum *) result->values, count));
+}
+
+static bool
+passes_domain(LakeScan *scan, WordLoader *loader, const WordColumn *values, uint32 count)
+{
+	if (loader->domain == NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(loader));
+
+		loader->domain = domain_test_create(&scan->node->ss, loader->attribute);
+		MemoryContextSwitchTo(caller);
+	}
+	return domain_test_passes(loader->domain, values, count);
+}
+
+WordColumn
+scan_fetch_words(LakeScan *scan, WordLoader *loader, const uint32 *rows, uint32 count,
+				 bool missing_ok, BatchAttempt *attempt)
+{
+	ScanColumn *column = find_column(scan, loader->attribute);
+	int			flags = missing_ok ? FETCH_MISSING_OK : 0;
+	const LakeVector *vector = NULL;
+	bool		tests_domain;
 	LakeErrorContext errctx;
 	WordMapping mapping;
 	WordColumn	result;
 
 	if (column == NULL || attempt->is_abandoned)
 		return word_null_column();
-	vector = scan_fetch_vector(scan, attribute, type, rows, count, &mapping);
-	coercion = column->converter->coercion;
+	tests_domain = column->extract == NULL && column_converter_checks_own_domain(column->converter);
+	if (tests_domain || !column->converter->checks_domain)
+		vector = scan_fetch_vector(scan, loader, rows, count, &mapping);
 	lake_context_push(&errctx, "scanning", scan->version.title);
-	if (vector == NULL ||
-		!vector_words_load(lake_current_arena(), vector, &mapping, rows, count, &result) ||
-		(coercion != NULL &&
-		 !coercion_passes_times(coercion, (const Datum *) result.values, count)))
-		result = fetch_datums(scan, column, type, rows, count, missing_ok, attempt);
+	if (vector == NULL || !map_words(column->converter, vector, &mapping, rows, count, &result))
+		result = fetch_datums(scan, column, loader->type, rows, count,
+							  tests_domain ? flags | FETCH_SKIP_DOMAIN : flags, attempt);
+
+	/*
+	 * The converter raises or postpones the error of a value that violates
+	 * its domain.
+	 */
+	if (tests_domain && !attempt->is_abandoned && !passes_domain(scan, loader, &result, count))
+		result = fetch_datums(scan, column, loader->type, rows, count, flags, attempt);
 	lake_context_pop(&errctx);
 	return result;
 }

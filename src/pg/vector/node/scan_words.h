@@ -8,16 +8,28 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/vector_type.h"
+#include "pg/vector/node/domain_test.h"
+
+/* What it takes to load an attribute of the scan tuple */
+typedef struct WordLoader
+{
+	int			attribute;		/* its index */
+	VectorType *type;
+	DomainTest *domain;			/* created on first use */
+} WordLoader;
+
+/* Returns a palloc'd loader.  The current memory context must last as long as the scan. */
+extern WordLoader *word_loader_create(const LakeScan *scan, int attribute);
 
 /*
- * Loads an attribute of the scan tuple, given by its index and type, for count
- * rows of the reader's current batch.  Allocates in the current memory context.
+ * Loads an attribute for count rows of the reader's current batch.  Allocates in the current
+ * memory context.
+ *
  * A value that cannot be converted raises an error, or abandons the attempt if
  * missing_ok is set.
  */
-extern WordColumn scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type,
-								   const uint32 *rows, uint32 count, bool missing_ok,
-								   BatchAttempt *attempt);
+extern WordColumn scan_fetch_words(LakeScan *scan, WordLoader *loader, const uint32 *rows,
+								   uint32 count, bool missing_ok, BatchAttempt *attempt);
 
 /* Likewise for the ctid or the whole row of a statement's target. */
 extern WordColumn scan_fetch_row_identity(LakeScan *scan, AttrNumber attnum, const uint32 *rows,
@@ -25,9 +37,9 @@ extern WordColumn scan_fetch_row_identity(LakeScan *scan, AttrNumber attnum, con
 
 /*
  * Returns the reader's own vector for those rows of an attribute, and sets *mapping.  Returns NULL
- * if its values cannot be mapped to words directly.
+ * if its values cannot be mapped to words directly.  Their precision and domain are not checked.
  */
-extern const LakeVector *scan_fetch_vector(LakeScan *scan, int attribute, const VectorType *type,
+extern const LakeVector *scan_fetch_vector(LakeScan *scan, const WordLoader *loader,
 										   const uint32 *rows, uint32 count, WordMapping *mapping);
 
 #endif							/* LAKE_SCAN_WORDS_H */
