@@ -42,14 +42,24 @@ compares_enums(const Node *node)
 	return function == F_ENUM_EQ || function == F_ENUM_NE;
 }
 
-/* The input function of a domain runs its constraints. */
+/*
+ * Does a node produce a value of a type that is not built in?  The input function of a domain runs
+ * its constraints, but reading a value that it already has runs nothing.
+ */
+static bool
+has_other_type(const Node *node)
+{
+	if (IsA(node, Var) || IsA(node, Param) || IsA(node, Const))
+		return getBaseType(exprType(node)) >= FirstNormalObjectId;
+	return !IsA(node, List) && exprType(node) >= FirstNormalObjectId;
+}
+
 static bool
 find_other_code(Node *node, void *arg)
 {
 	if (node == NULL || compares_enums(node))
 		return false;
-	return (!IsA(node, List) && exprType(node) >= FirstNormalObjectId) ||
-		check_functions_in_node(node, is_other_function, arg) ||
+	return has_other_type(node) || check_functions_in_node(node, is_other_function, arg) ||
 		expression_tree_walker(node, find_other_code, arg);
 }
 

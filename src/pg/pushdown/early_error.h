@@ -8,7 +8,7 @@
 
 /*
  * Does an expression use only built-in types, and built-in functions that run no query?  It may
- * also test enums for equality.
+ * also read values of domains over those types, and test enums for equality.
  */
 extern bool early_is_builtin(Node *expr);
 

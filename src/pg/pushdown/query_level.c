@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -304,6 +305,31 @@ query_is_grouped(const Query *query)
 		query->havingQual != NULL;
 }
 
+Node *
+expression_strip_base_casts(Node *expr)
+{
+	while (IsA(expr, RelabelType))
+	{
+		Node	   *argument = (Node *) ((RelabelType *) expr)->arg;
+		Oid			source = getBaseType(exprType(argument));
+		Oid			target = exprType(expr);
+
+		if ((source != target && !(source == VARCHAROID && target == TEXTOID)) ||
+			exprCollation(argument) != exprCollation(expr))
+			break;
+		expr = argument;
+	}
+	return expr;
+}
+
+/* Is one operand the column, and the other a value of an outer level? */
+static bool
+pairs_with_outer_value(Node *column, Node *operand, Node *other)
+{
+	return equal(expression_strip_base_casts(operand), expression_strip_base_casts(column)) &&
+		node_levels_up(expression_strip_base_casts(other)) > 0;
+}
+
 /* Does WHERE require a grouping column to equal an outer value, as in Django's subqueries? */
 static bool
 is_fixed_by_key(const Query *subquery, SortGroupClause *group)
@@ -317,8 +343,8 @@ is_fixed_by_key(const Query *subquery, SortGroupClause *group)
 			!op_hashjoinable(test->opno, exprType(column)) ||
 			test->inputcollid != exprCollation(column))
 			continue;
-		if ((equal(linitial(test->args), column) && node_levels_up(lsecond(test->args)) > 0) ||
-			(equal(lsecond(test->args), column) && node_levels_up(linitial(test->args)) > 0))
+		if (pairs_with_outer_value(column, linitial(test->args), lsecond(test->args)) ||
+			pairs_with_outer_value(column, lsecond(test->args), linitial(test->args)))
 			return true;
 	}
 	return false;

@@ -55,6 +55,12 @@ extern bool query_is_correlated(Query *query);
 /* Does an expression refer to a column of any level above its own? */
 extern bool expression_is_correlated(Node *expr);
 
+/*
+ * Strips the casts that the parser adds to find an operator: from a domain to its base type, and
+ * from varchar to text.  They change neither the values nor how these compare.
+ */
+extern Node *expression_strip_base_casts(Node *expr);
+
 /* Does a query group or aggregate its rows? */
 extern bool query_is_grouped(const Query *query);
 

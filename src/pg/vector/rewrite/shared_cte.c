@@ -71,9 +71,7 @@ is_constant(Node *node)
 static Var *
 as_column(Node *node)
 {
-	if (IsA(node, RelabelType) && exprType((Node *) ((RelabelType *) node)->arg) == VARCHAROID &&
-		exprType(node) == TEXTOID)
-		node = (Node *) ((RelabelType *) node)->arg;
+	node = expression_strip_base_casts(node);
 	return IsA(node, Var) && ((Var *) node)->varlevelsup == 0 && ((Var *) node)->varattno > 0 ?
 		(Var *) node : NULL;
 }
