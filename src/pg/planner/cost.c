@@ -11,6 +11,7 @@
 #include <math.h>
 
 #include "access/sysattr.h"
+#include "catalog/pg_type.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -213,6 +214,39 @@ read_attnums(const RelOptInfo *baserel, const LakePlan *plan)
 	return attnums;
 }
 
+/*
+ * PostgreSQL expects a varchar(n) to be half full, which makes 516 bytes of a varchar(255) in
+ * UTF-8.  But such a limit says little about the values, so it can only lower our estimate.
+ */
+int32
+cost_default_width(Oid type_oid, int32 typmod)
+{
+	Oid			base = getBaseTypeAndTypmod(type_oid, &typmod);
+	int32		width = get_typavgwidth(base, typmod);
+
+	return base == VARCHAROID ? Min(width, get_typavgwidth(TEXTOID, -1)) : width;
+}
+
+/* Replaces the planner's guesses at the widths of the columns that have not been analyzed. */
+static void
+set_default_widths(RelOptInfo *baserel, const LakePlan *plan)
+{
+	foreach_ptr(const Var, column, baserel->reltarget->exprs)
+	{
+		int32	   *width;
+		int32		default_width;
+
+		if (!IsA(column, Var) || column->varno != baserel->relid || column->varattno <= 0)
+			continue;
+		width = &baserel->attr_widths[column->varattno - baserel->min_attr];
+		default_width = cost_default_width(column->vartype, column->vartypmod);
+		if (*width == default_width || get_attavgwidth(plan->relation->relid, column->varattno) > 0)
+			continue;
+		baserel->reltarget->width += default_width - *width;
+		*width = default_width;
+	}
+}
+
 /* Estimates the fraction of a file's bytes in the columns that are read. */
 static double
 column_fraction(const RelOptInfo *baserel, const LakePlan *plan)
@@ -233,7 +267,7 @@ column_fraction(const RelOptInfo *baserel, const LakePlan *plan)
 		if (column->attnum <= baserel->max_attr)
 			width = baserel->attr_widths[column->attnum - baserel->min_attr];
 		if (width <= 0)
-			width = get_typavgwidth(column->type_oid, column->typmod);
+			width = cost_default_width(column->type_oid, column->typmod);
 		total += width;
 		if (whole_row ||
 			bms_is_member(column->attnum - FirstLowInvalidHeapAttributeNumber,
@@ -399,6 +433,7 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 	baserel->pages = Min(plan->planned_bytes / BLCKSZ, MaxBlockNumber - 1);
 	forget_selectivities(baserel->baserestrictinfo);
 	set_baserel_size_estimates(root, baserel);
+	set_default_widths(baserel, plan);
 	if (!is_analyzed && list_length(baserel->baserestrictinfo) > 1)
 		baserel->rows = baserel->tuples * cautious_selectivity(root, baserel);
 	limit = plan->planned_rows *

@@ -72,4 +72,7 @@ extern Cost cost_start_workers(int workers);
 /* Reads the metadata that cost_estimate_size() is likely to need into the caches. */
 extern void cost_read_metadata(LakeRelation *relation);
 
+/* Returns the average width in bytes to assume for a column that has not been analyzed. */
+extern int32 cost_default_width(Oid type_oid, int32 typmod);
+
 #endif							/* LAKE_COST_H */

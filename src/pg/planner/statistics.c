@@ -30,6 +30,7 @@
 
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
+#include "pg/planner/cost.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/sample_rows.h"
 #include "pg/planner/sample_stats.h"
@@ -293,7 +294,7 @@ make_statistic(const LakeRelation *relation, const LakeColumn *column,
 	values[Anum_pg_statistic_stanullfrac - 1] =
 		Float4GetDatum((float4) Max(estimate->null_fraction, 0));
 	values[Anum_pg_statistic_stawidth - 1] =
-		Int32GetDatum(get_typavgwidth(column->type_oid, column->typmod));
+		Int32GetDatum(cost_default_width(column->type_oid, column->typmod));
 	values[Anum_pg_statistic_stadistinct - 1] =
 		Float4GetDatum((float4) estimate->distinct);
 	catalog = table_open(StatisticRelationId, AccessShareLock);
