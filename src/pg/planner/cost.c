@@ -24,6 +24,7 @@
 #include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/key_lookup.h"
+#include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/split_size.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -127,7 +128,19 @@ estimate_table(LakePlan *plan)
 	plan->counts_rows = totals.total_position_deletes == 0 && totals.total_equality_deletes == 0;
 }
 
-/* Refines the estimates by pruning files with the constant quals. */
+/*
+ * A PushValue callback that also knows times such as now() - interval '1 day'.  A scan of the last
+ * day would otherwise cost as much as one of the whole table, and start parallel workers.
+ */
+static bool
+estimate_value(void *arg, Expr *expr, Datum *value, bool *is_null)
+{
+	Const	   *constant = evaluation_constant((Node *) expr);
+
+	return constant != NULL && pushdown_constant(NULL, (Expr *) constant, value, is_null);
+}
+
+/* Refines the estimates by pruning files with the quals whose values are known. */
 static void
 estimate_files(LakePlan *plan, Index varno)
 {
@@ -135,7 +148,7 @@ estimate_files(LakePlan *plan, Index varno)
 		.arena = lake_arena_of(CurrentMemoryContext),
 		.relation = plan->relation,
 		.varno = varno,
-		.value = pushdown_constant,
+		.value = estimate_value,
 	};
 	List	   *quals = list_concat_copy(plan->pushed, plan->widened);
 	const ScanPlan *files;

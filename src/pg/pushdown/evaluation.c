@@ -235,12 +235,8 @@ evaluation_estimate(PlannerInfo *root, Node *expr)
 	return self.expr;
 }
 
-/*
- * Returns the value of a constant expression, or NULL if it fails or is not constant.  A time
- * such as now() - interval '1 day' counts, since it will also be valid when the plan runs.
- */
-static Const *
-try_constant(Node *expr)
+Const *
+evaluation_constant(Node *expr)
 {
 	PlannerGlobal global = {T_PlannerGlobal};
 	PlannerInfo root = {T_PlannerInfo, .glob = &global};
@@ -275,7 +271,7 @@ has_valid_constants(Oid function, const List *args)
 	else if (type == BOOLOID)
 	{
 		/* LIKE fails only for an escape character at the end. */
-		pattern = try_constant(lsecond(args));
+		pattern = evaluation_constant(lsecond(args));
 		return pattern != NULL && !pattern->constisnull && !type_is_array(pattern->consttype) &&
 			!pg_str_endswith(TextDatumGetCString(pattern->constvalue), "\\");
 	}
@@ -283,8 +279,8 @@ has_valid_constants(Oid function, const List *args)
 		linitial(trial) = makeConst(type, -1, InvalidOid, -1,
 									OidInputFunctionCall(type == TEXTOID ? F_TEXTIN : F_NUMERIC_IN,
 														 "1", type, -1), false, false);
-	return try_constant((Node *) makeFuncExpr(function, type, trial, InvalidOid, InvalidOid,
-											  COERCE_EXPLICIT_CALL)) != NULL;
+	return evaluation_constant((Node *) makeFuncExpr(function, type, trial, InvalidOid,
+													 InvalidOid, COERCE_EXPLICIT_CALL)) != NULL;
 }
 
 /* Is a subquery without aggregates sure to yield one value? */
@@ -296,7 +292,7 @@ has_one_value(const SubLink *link)
 	if (link->subLinkType == ARRAY_SUBLINK)
 		return !type_is_array(exprType((Node *) get_tle_by_resno(query->targetList, 1)->expr));
 	if (query->limitCount != NULL)
-		return try_constant(query->limitCount) != NULL && query_constant_limit(query) == 1;
+		return evaluation_constant(query->limitCount) != NULL && query_constant_limit(query) == 1;
 	return query->groupingSets == NIL &&
 		(query->rtable == NIL ||
 		 (list_length(query->rtable) == 1 && rt_fetch(1, query->rtable)->rtekind == RTE_RESULT));
@@ -311,7 +307,7 @@ has_fallible_sample(const RangeTblEntry *rte)
 {
 	return rte->tablesample != NULL &&
 		(rte->relkind != RELKIND_FOREIGN_TABLE ||
-		 try_constant(linitial(rte->tablesample->args)) == NULL);
+		 evaluation_constant(linitial(rte->tablesample->args)) == NULL);
 }
 
 /* Covers what can_fail() leaves out, and vice versa. */
@@ -338,18 +334,19 @@ needs_guard(Node *node, const QueryLevel *level)
 		case T_Query:
 			return query->limitOffset != NULL ||
 				(query->limitCount != NULL &&
-				 (try_constant(query->limitCount) == NULL || query_constant_limit(query) < 0));
+				 (evaluation_constant(query->limitCount) == NULL ||
+				  query_constant_limit(query) < 0));
 		case T_RangeTblEntry:
 			return has_fallible_sample((RangeTblEntry *) node);
 		case T_SubLink:
 			return !is_harmless(node) && !has_one_value((SubLink *) node);
 		case T_CoerceViaIO:
-			return try_constant(node) == NULL;
+			return evaluation_constant(node) == NULL;
 		case T_FuncExpr:
-			return !is_harmless(node) ? try_constant(node) == NULL :
+			return !is_harmless(node) ? evaluation_constant(node) == NULL :
 				!has_valid_constants(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
 		case T_OpExpr:
-			return !is_harmless(node) ? try_constant(node) == NULL :
+			return !is_harmless(node) ? evaluation_constant(node) == NULL :
 				!has_valid_constants(get_opcode(operator->opno), operator->args);
 		case T_ScalarArrayOpExpr:
 			return !is_harmless(node) || !has_valid_constants(get_opcode(list->opno), list->args);

@@ -30,6 +30,12 @@ extern bool evaluation_has_branches(Node *node);
 /* Like estimate_expression_value(), but returns the expression itself if that fails. */
 extern Node *evaluation_estimate(PlannerInfo *root, Node *expr);
 
+/*
+ * Returns the value of a constant expression, or NULL if it fails or is not constant.  A time
+ * such as now() - interval '1 day' counts, since it will also be valid when the plan runs.
+ */
+extern Const *evaluation_constant(Node *expr);
+
 /* Might a condition fail if the aggregates in it get no rows, as 1 / count(*) does? */
 extern bool evaluation_needs_groups(const QueryLevel *level, Node *qual);
 
