@@ -3,7 +3,7 @@
 Environment:
   SCALE     the scale factor (default 1)
   SUITES    some of: tpch tpcds clickbench everyday dashboard application job single local heap elapsed small cancel,
-            or one of the first five followed by "-stock"
+            or one of the first five followed by "-stock", or one of TYPED_SUITES
   CLICKBENCH_QUERIES  the file postgresql/queries.sql of ClickBench, without which that suite is left out
   JOB_QUERIES  the directory of the Join Order Benchmark's queries and schema.sql, likewise
   QUERIES   names of the queries to run, such as "q01 q17 top_n"
@@ -40,7 +40,10 @@ GOALS = {"tpch": (0.8, 1.5), "tpcds": (0.7, 2), "clickbench": (0.75, 2), "everyd
 GOALS |= {f"{suite}-stock": (mean * 1.25, 4) for suite, (mean, _) in GOALS.items()}
 GOALS |= {"dashboard": (0.85, 3), "dashboard-stock": (1, 4), "application": (1.1, 3.5)}
 GOALS |= {"job": (None, 2.5), "single": (1, 2), "local": (1, None), "heap": (None, None)}
-ALL_SUITES = [*GOALS, "elapsed", "small", "cancel"]
+# These are compared with the suite whose name lacks "-typed".
+TYPED_SUITES = ["dashboard-typed", "dashboard-stock-typed", "application-typed"]
+TYPED_GOALS = 1.1, 2
+ALL_SUITES = [*GOALS, *TYPED_SUITES, "elapsed", "small", "cancel"]
 SUITES = os.environ.get("SUITES", "").split() or [
     suite for suite in ALL_SUITES if (CLICKBENCH_QUERIES or not suite.startswith("clickbench")) and
     (analytics_data.JOB_QUERIES or suite != "job")]
@@ -62,6 +65,8 @@ wrong_answers = []
 
 def dataset_of(suite):
     """Returns the name of a suite's data, which is also that of its database."""
+    if suite.endswith("-typed"):
+        return dataset_of(suite.removesuffix("-typed")) + "_typed"
     name = suite.removesuffix("-stock")
     if name == "dashboard":
         return "everyday"
@@ -71,14 +76,17 @@ def dataset_of(suite):
 @functools.cache
 def load(dataset):
     """Creates the database of a dataset, and returns a connection to DuckDB with the same tables."""
-    source, locale = ("everyday", "en_US.UTF-8") if dataset == "application" else (dataset, "C.UTF-8")
+    plain = dataset.removesuffix("_typed")
+    source, locale = ("everyday", "en_US.UTF-8") if plain == "application" else (plain, "C.UTF-8")
     files, warehouse = analytics_data.generate(CACHE, SCALE, source), pathlib.Path(LAKE, dataset)
     analytics_data.create_lake(files, warehouse)
     Server().run(f"CREATE DATABASE {dataset} TEMPLATE template0 LOCALE '{locale}'")
     server, duck = Server(dataset), Duck()
     analytics_data.create_schemas(server, warehouse, files)
+    if dataset != plain:
+        analytics_data.declare_shop_types(server, files)
     analytics_data.create_views(duck, files)
-    if dataset == "application":
+    if plain == "application":
         analytics_data.create_application_tables(server, duck)
     if dataset == "tpch":
         analytics_data.create_local_tables(server, duck)
@@ -116,7 +124,7 @@ class ParallelServer(Server):
 
 
 def connect(suite, *settings):
-    is_stock = suite.endswith("-stock") or suite == "application"
+    is_stock = "-stock" in suite or suite.startswith("application")
     server = (ParallelServer if is_stock else Server)(dataset_of(suite))
     schema = "unanalyzed" if is_stock else "heap" if suite == "heap" else "analyzed"
     for setting in (f"search_path = {schema}", f"statement_timeout = {TIMEOUT * 1000:.0f}",
@@ -228,6 +236,23 @@ def run_compared(suite, duck):
     return results
 
 
+def run_typed(suite, duck):
+    """Compares the types that applications declare with those that IMPORT chooses, on the same files."""
+    plain_suite = suite.removesuffix("-typed")
+    load(dataset_of(plain_suite))
+    typed, plain = connect(suite), connect(plain_suite)
+    results = {}
+    for query in queries(plain_suite):
+        check_despite_ties(query, typed, duck, typed.run(query.sql)[1], duck.run(query.duckdb_sql)[1])
+        ours, theirs = medians(lambda: typed.run(query.sql)[0], lambda: plain.run(query.sql)[0])
+        results[query.name] = {"ms": round(ours, 2), "plain_ms": round(theirs, 2)}
+        show(f"{suite} {query.name}", ours, "plain", theirs, f"<= {TYPED_GOALS[1]}x")
+    if ratios := [result["ms"] / result["plain_ms"] for result in results.values()]:
+        print(f"{suite}: geometric mean {statistics.geometric_mean(ratios):.2f}x, worst {max(ratios):.2f}x"
+              f"  goal <= {TYPED_GOALS[0]}x, none over {TYPED_GOALS[1]}x", flush=True)
+    return results
+
+
 def elapsed(engine, sql):
     started = time.perf_counter()
     engine.run(sql)
@@ -310,6 +335,7 @@ def measure(server):
     print(f"scale factor {SCALE}")
     RESULTS.parent.mkdir(parents=True, exist_ok=True)
     others = {"elapsed": run_elapsed, "small": run_small, "cancel": run_cancel}
+    others |= {suite: functools.partial(run_typed, suite) for suite in TYPED_SUITES}
     for suite in SUITES:
         duck = load(dataset_of(suite))
         results["suites"][suite] = run_compared(suite, duck) if suite in GOALS else others[suite](duck)

@@ -128,7 +128,7 @@ WITH source AS (
 SELECT count(*), sum(json_array_length(purchases)) FROM (SELECT * FROM source) t;
 
 -- application: postgrest_to_one
-SELECT count(*), sum(length(embedded.status)) FROM local.returns r
+SELECT count(*), sum(length(embedded.status::text)) FROM local.returns r
 LEFT JOIN LATERAL (SELECT p.status, p.amount FROM purchases p WHERE p.id = r.purchase LIMIT 1) embedded ON true;
 
 -- application: few_rows

@@ -2,6 +2,7 @@
 
 import collections
 import importlib.metadata
+import itertools
 import json
 import os
 import pathlib
@@ -28,6 +29,19 @@ APPLICATION_TABLES = {
                             WHERE article BETWEEN 1000 AND 2999 GROUP BY 1"""),
     "filters": ("pattern", """SELECT '%?ref=' || article || '_' AS pattern FROM articles WHERE article BETWEEN 10 AND 19
                               UNION ALL SELECT 'https://' || category || '.%' FROM articles WHERE article < 20 GROUP BY 1""")}
+
+# The types that an application would declare for the columns of the web shop.  The labels of the
+# enums are in alphabetical order, so that the answers are those of text.
+SHOP_TYPES = """CREATE TYPE public.click_action AS ENUM ('buy', 'cart', 'click', 'refund', 'search', 'view');
+    CREATE TYPE public.purchase_status AS ENUM ('delivered', 'new', 'returned', 'shipped');
+    CREATE DOMAIN public.account_id AS bigint CHECK (VALUE >= 0);
+    CREATE DOMAIN public.price AS numeric(12,2) CHECK (VALUE >= 0);
+    CREATE DOMAIN public.short_name AS varchar(40)"""
+SHOP_COLUMNS = {"happened": "timestamptz(3)", "url": "varchar(255)", "title": "varchar(255)",
+                "article": "smallint", "stars": "smallint",
+                "action": "public.click_action", "status": "public.purchase_status",
+                "account": "public.account_id", "referrer": "public.account_id", "amount": "public.price",
+                "country": "public.short_name", "category": "public.short_name"}
 
 EVENTS = """SELECT l_orderkey * 8 + l_linenumber AS id,
         l_shipdate + to_seconds(l_partkey %% 86400) AS happened, l_extendedprice AS amount,
@@ -203,6 +217,19 @@ def create_schemas(server, warehouse, files):
     for schema in "analyzed", "unanalyzed":
         server.run(f"CREATE SCHEMA {schema}; IMPORT FOREIGN SCHEMA bench FROM SERVER bench INTO {schema}")
     server.run("ANALYZE " + ", ".join(f"analyzed.{table}" for table in tables_in(files)))
+
+
+def declare_shop_types(server, files):
+    """Declares the foreign tables of create_schemas() again, with the types of SHOP_COLUMNS."""
+    server.run(SHOP_TYPES)
+    for schema, table in itertools.product(("analyzed", "unanalyzed"), tables_in(files)):
+        imported = server.run(f"""SELECT attname, format_type(atttypid, atttypmod) FROM pg_attribute
+            WHERE attrelid = '{schema}.{table}'::regclass AND attnum > 0 ORDER BY attnum""")[1]
+        columns = ", ".join(f"{name} {SHOP_COLUMNS.get(name, kind)}" for name, kind in imported)
+        server.run(f"DROP FOREIGN TABLE {schema}.{table}; CREATE FOREIGN TABLE {schema}.{table} ({columns})"
+                   f""" SERVER bench OPTIONS (namespace 'bench', "table" '{table}')""")
+        if schema == "analyzed":
+            server.run(f"ANALYZE analyzed.{table}")
 
 
 def create_views(duck, files):

@@ -348,7 +348,7 @@ WHERE status NOT IN ('delivered', 'shipped', 'new');
 SELECT count(*) FROM purchases p LEFT JOIN accounts a USING (account) WHERE p.account IS NOT NULL AND a.account IS NULL;
 
 -- dashboard: surrogate_key
-SELECT count(DISTINCT md5(coalesce(id::text, '_null_') || '-' || coalesce(status, '_null_'))) FROM purchases;
+SELECT count(DISTINCT md5(coalesce(id::text, '_null_') || '-' || coalesce(status::text, '_null_'))) FROM purchases;
 
 -- dashboard: row_hash
 SELECT max(md5(concat_ws('|', id, account, status, amount, happened::date))) FROM purchases;

@@ -21,6 +21,7 @@ import fastavro
 
 import analytics
 import clones
+import column_types
 import commits
 import compaction
 import delta
@@ -61,7 +62,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "round_trips", "simulated_s3", "live_schema",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
-                         *UNDO_PARTS]
+                         "skipping", "column_types", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -497,6 +498,14 @@ def bench_sessions(server, duck):
     sessions.measure(server)
 
 
+def bench_skipping(server, _):
+    column_types.measure_skipping(server)
+
+
+def bench_column_types(server, _):
+    column_types.measure(server)
+
+
 def bench_primary_keys(server, duck):
     primary_keys.measure(server)
 
@@ -657,6 +666,7 @@ def main():
     server, duck = Server(), Duck()
     # Those parts have their own data.
     if set(PARTS) - {"rest", "export", "imports", "commits", "keys", "primary_keys", "tpcb", "clones",
+                     "skipping", "column_types",
                      "round_trips", "simulated_s3", "live_schema",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
                      "sessions", *UNDO_PARTS}:
