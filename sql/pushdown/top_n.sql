@@ -24,6 +24,13 @@ SELECT show('SELECT id FROM @ ' || q) FROM unnest(ARRAY[
 SELECT compare('SELECT count(*) FROM (SELECT * FROM @ ORDER BY few DESC OFFSET 5 FETCH FIRST 2 ROWS WITH TIES) s', '{Top-N Key}');
 SELECT show('SELECT id FROM @ ORDER BY id DESC OFFSET 5 FETCH FIRST 2 ROWS WITH TIES');
 SELECT show('SELECT 1 / (id - 1) FROM @ ORDER BY id DESC LIMIT 1');
+-- A cast to text cannot fail, but one from text can.
+CREATE TYPE parity AS ENUM ('even', 'odd');
+CREATE TABLE labeled (id int, parity parity, code char(2)) USING iceberg WITH (server = top_n);
+INSERT INTO labeled VALUES (1, 'odd', 'a'), (2, 'even', 'b');
+SELECT properties('SELECT parity::text, code::text FROM labeled ORDER BY id DESC LIMIT 1', '{Top-N Key}');
+SELECT show(format('SELECT %s FROM @ ORDER BY id DESC LIMIT 1', output))
+FROM unnest('{u::text, n::varchar, b::text, "(1 / (id - 1))::text", n::text::int}'::text[]) output;
 SELECT show('SELECT DISTINCT ON (few) few, id FROM @ ORDER BY few, id LIMIT 2');
 SELECT show('SELECT id, count(*) OVER (ORDER BY id DESC ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING) FROM @ ORDER BY id DESC LIMIT 1');
 -- The Sort receives few rows.

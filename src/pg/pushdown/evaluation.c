@@ -501,7 +501,8 @@ is_noticeable_function(Oid function, void *arg)
 	static const Oid harmless[] = {
 		F_NUMERIC_EQ, F_NUMERIC_NE, F_NUMERIC_LT, F_NUMERIC_LE, F_NUMERIC_GT, F_NUMERIC_GE,
 		F_NUMERIC_ADD, F_NUMERIC_SUB, F_NUMERIC_MUL, F_LOWER_TEXT, F_UPPER_TEXT, F_LENGTH_TEXT,
-		F_TEXTCAT, F_DATE_TIMESTAMP, F_JSONB_OBJECT_FIELD, F_JSONB_OBJECT_FIELD_TEXT
+		F_TEXTCAT, F_DATE_TIMESTAMP, F_JSONB_OBJECT_FIELD, F_JSONB_OBJECT_FIELD_TEXT,
+		F_TEXT_BOOL, F_TEXT_BPCHAR, F_TEXT_INET
 	};
 
 	for (int i = 0; i < lengthof(harmless); i++)
@@ -510,6 +511,22 @@ is_noticeable_function(Oid function, void *arg)
 			return false;
 	}
 	return !get_func_leakproof(function) || func_volatile(function) == PROVOLATILE_VOLATILE;
+}
+
+/*
+ * Does a cast only call a built-in output function, which accepts every value of its type?  Those
+ * of arrays, rows and ranges call the functions of other types.
+ */
+static bool
+only_prints(const CoerceViaIO *cast)
+{
+	Oid			source = getBaseType(exprType((Node *) cast->arg));
+
+	if (cast->resulttype != TEXTOID && cast->resulttype != VARCHAROID)
+		return false;
+	return type_is_enum(source) ||
+		(source < FirstGenbkiObjectId && get_typtype(source) == TYPTYPE_BASE &&
+		 !type_is_array(source));
 }
 
 /*
@@ -543,6 +560,9 @@ is_noticeable(Node *node, void *arg)
 		case T_TargetEntry:
 		case T_Var:
 			return check_functions_in_node(node, is_noticeable_function, NULL) ||
+				expression_tree_walker(node, is_noticeable, arg);
+		case T_CoerceViaIO:
+			return !only_prints((CoerceViaIO *) node) ||
 				expression_tree_walker(node, is_noticeable, arg);
 		default:
 			return true;
