@@ -65,7 +65,7 @@ typedef struct TimeSet
 /* The test "step(input) >= value", with the comparison reversed if the step is falling */
 typedef struct Search
 {
-	const TimeStep *step;		/* its function is invalid for the input itself */
+	TimeStep   *step;			/* its function is invalid for the input itself */
 	FmgrInfo	function;
 	Datum		arguments[MAX_STEP_ARGUMENTS];
 	FmgrInfo	compare;		/* B-tree comparison of the result with value */
@@ -399,7 +399,7 @@ undo_shift(Search *search, TimeSet *set)
 /* ---- operands ---- */
 
 static Search *
-make_search(const TimeStep *step)
+make_search(TimeStep *step)
 {
 	Search	   *search = palloc0(sizeof *search);
 
@@ -432,7 +432,7 @@ match_steps(const PushScope *scope, const Comparison *comparison, Oid value_type
 	}
 	while (!column_operand_match(scope->relation, scope->varno, node, column))
 	{
-		const TimeStep *step = time_step_match(scope, node);
+		TimeStep   *step = time_step_match(scope, node);
 
 		if (step == NULL || list_length(searches) == MAX_STEPS)
 			return NIL;
@@ -490,8 +490,9 @@ evaluate_arguments(const PushScope *scope, const List *searches, bool *has_null)
 				status = PUSH_LATER;
 			else if (argument.isnull)
 				*has_null = true;
-			else if (search->step->is_arithmetic &&
-					 !is_moderate(getBaseType(exprType((Node *) literal)), argument.value))
+			else if (search->step->is_arithmetic ?
+					 !is_moderate(getBaseType(exprType((Node *) literal)), argument.value) :
+					 !time_step_bind_name(search->step, i, argument.value))
 				return PUSH_NO;
 			else
 				search->arguments[i] = argument.value;

@@ -15,19 +15,6 @@
 
 #include "pg/pushdown/time_step.h"
 
-/* The meaning of the argument besides the date or timestamp */
-typedef enum OtherArgument
-{
-	ARGUMENT_NONE,
-	ARGUMENT_UNIT,
-	ARGUMENT_YEAR,
-	ARGUMENT_ZONE,
-	ARGUMENT_DURATION,			/* an interval or a number of days, which
-								 * comes second */
-	ARGUMENT_TIME				/* of the same type, on either side of the
-								 * minus */
-} OtherArgument;
-
 typedef struct TimeFunction
 {
 	Oid			oid;
@@ -76,24 +63,14 @@ find_function(Oid oid)
 	return NULL;
 }
 
-/* Returns the value of a text constant, or "" for any other expression. */
-static char *
-constant_text(const Node *node)
-{
-	if (!IsA(node, Const) || ((const Const *) node)->constisnull)
-		return pstrdup("");
-	return TextDatumGetCString(((const Const *) node)->constvalue);
-}
-
 /* Is this a unit that date_trunc accepts, or the year if only_year is set? */
 static bool
-is_supported_unit(const Node *node, bool only_year)
+is_supported_unit(const char *name, bool only_year)
 {
 	static const int units[] = {
 		DTK_YEAR, DTK_MILLENNIUM, DTK_CENTURY, DTK_DECADE, DTK_QUARTER, DTK_MONTH,
 		DTK_WEEK, DTK_DAY, DTK_HOUR, DTK_MINUTE, DTK_SECOND, DTK_MILLISEC
 	};
-	char	   *name = constant_text(node);
 	int			unit;
 
 	if (DecodeUnits(0, downcase_identifier(name, strlen(name), false, false), &unit) != UNITS)
@@ -107,53 +84,30 @@ is_supported_unit(const Node *node, bool only_year)
 }
 
 /*
- * Returns the zone that a constant names, or NULL.  Abbreviations, which take
+ * Returns the zone that has a name, or NULL.  Abbreviations, which take
  * precedence over the names of zones, are not supported, apart from UTC.
  */
 static pg_tz *
-constant_zone(const Node *node)
+find_zone(const char *name)
 {
-	char	   *name = constant_text(node);
-
 	return strchr(name, '/') != NULL || pg_strcasecmp(name, "UTC") == 0 ?
 		pg_tzset(name) : NULL;
 }
 
-/* Sets the position of the input.  Returns false unless the other arguments are supported. */
+/* Sets the position of the input.  Returns false unless the other arguments are literals. */
 static bool
-match_arguments(const PushScope *scope, OtherArgument other, TimeStep *step)
+match_arguments(const PushScope *scope, TimeStep *step)
 {
-	Node	   *first = linitial(step->arguments);
-
-	switch (other)
+	if (step->other == ARGUMENT_TIME)
+		step->position = push_is_literal(scope, linitial(step->arguments)) ? 1 : 0;
+	else
+		step->position = step->other == ARGUMENT_NONE || step->other == ARGUMENT_DURATION ? 0 : 1;
+	for (int i = 0; i < list_length(step->arguments); i++)
 	{
-		case ARGUMENT_NONE:
-			return true;
-		case ARGUMENT_UNIT:
-		case ARGUMENT_YEAR:
-			step->position = 1;
-			return is_supported_unit(first, other == ARGUMENT_YEAR);
-		case ARGUMENT_ZONE:
-			step->position = 1;
-			return true;
-		case ARGUMENT_DURATION:
-			return push_is_literal(scope, lsecond(step->arguments));
-		case ARGUMENT_TIME:
-			step->position = push_is_literal(scope, first) ? 1 : 0;
-			return step->position == 1 || push_is_literal(scope, lsecond(step->arguments));
+		if (i != step->position && !push_is_literal(scope, list_nth(step->arguments, i)))
+			return false;
 	}
-	return false;
-}
-
-/* Returns the zone that a call uses, or NULL if that is not known. */
-static pg_tz *
-find_zone(OtherArgument other, const List *arguments)
-{
-	if (other == ARGUMENT_ZONE)
-		return constant_zone(linitial(arguments));
-	if (list_length(arguments) == 3)
-		return constant_zone(lthird(arguments));
-	return session_timezone;
+	return true;
 }
 
 TimeStep *
@@ -173,13 +127,27 @@ time_step_match(const PushScope *scope, Node *node)
 		step.arguments = ((OpExpr *) node)->args;
 	}
 	function = find_function(step.function);
-	if (function == NULL || !match_arguments(scope, function->other, &step))
+	if (function == NULL)
 		return NULL;
-	if (function->uses_zone && (step.zone = find_zone(function->other, step.arguments)) == NULL)
+	step.other = function->other;
+	if (!match_arguments(scope, &step))
 		return NULL;
+	step.zone = function->uses_zone ? session_timezone : NULL;
 	Assert(list_length(step.arguments) <= MAX_STEP_ARGUMENTS);
 	step.input_type = getBaseType(exprType(list_nth(step.arguments, step.position)));
 	step.result_type = exprType(node);
 	step.is_arithmetic = function->other == ARGUMENT_DURATION || function->other == ARGUMENT_TIME;
 	return memcpy(palloc(sizeof step), &step, sizeof step);
+}
+
+bool
+time_step_bind_name(TimeStep *step, int index, Datum value)
+{
+	const char *name = TextDatumGetCString(value);
+
+	Assert(!step->is_arithmetic && index != step->position);
+	if (index == 0 && step->other != ARGUMENT_ZONE)
+		return is_supported_unit(name, step->other == ARGUMENT_YEAR);
+	step->zone = find_zone(name);
+	return step->zone != NULL;
 }
