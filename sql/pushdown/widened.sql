@@ -74,6 +74,29 @@ BEGIN
 END $$;
 SELECT zone, check_moment(zone, at) FROM moments;
 
+-- A unit or a zone can be a parameter of a generic plan.
+CREATE FUNCTION show_prepared(qual text, argument text) RETURNS text LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan AS $$
+DECLARE
+  result text;
+BEGIN
+  EXECUTE 'PREPARE on_lake (text) AS SELECT count(*), sum(id) FROM lake WHERE ' || qual;
+  EXECUTE 'PREPARE on_heap (text) AS SELECT count(*), sum(id) FROM heap WHERE ' || qual;
+  result := compare(format('EXECUTE on_@ (%L)', argument), '{Pushed Filter}');
+  DEALLOCATE on_lake;
+  DEALLOCATE on_heap;
+  RETURN format('%s, %L => %s', qual, argument, result);
+END $$;
+SELECT show_prepared(qual, argument) FROM (VALUES
+  ($$(tz AT TIME ZONE $1)::date = '2025-03-30'$$, '{Asia/Tokyo, UTC, JST, No/Such, NULL}'::text[]),
+  ($$date_trunc($1, tz) = '2025-03-01'$$, '{month, microseconds, nonsense, NULL}'),
+  ($$date_trunc('day', tz, $1) = '2025-03-29 15:00Z'$$, '{Asia/Tokyo}'),
+  ($$date_part($1, tz) < 2007$$, '{year, month}')) v (qual, arguments), unnest(arguments) argument;
+
+SELECT show(q) FROM unnest(ARRAY[$$d IS NOT DISTINCT FROM '2025-03-30'$$, $$'2025-03-30' IS DISTINCT FROM d$$,
+  $$d IS NOT DISTINCT FROM nullif(current_date, current_date)$$, $$d IS DISTINCT FROM nullif(current_date, current_date)$$,
+  $$tz IS DISTINCT FROM date '2025-03-30'$$, 'ts IS DISTINCT FROM d']) q;
+
 -- 02:30 is skipped and means 03:30, so the least of many local times is not the earliest instant.
 SET TimeZone = 'Europe/Berlin';
 CALL on_both('TRUNCATE @');

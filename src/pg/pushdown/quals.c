@@ -159,6 +159,31 @@ push_operator(const PushScope *scope, OpExpr *expr, bool negate, Predicate **res
 	return push_lower_like(scope, comparison, result);
 }
 
+/* Translates "operand IS DISTINCT FROM literal", whose node has the operator "=". */
+static PushResult
+push_distinct(const PushScope *scope, DistinctExpr *expr, bool negate, Predicate **result)
+{
+	bool		is_commuted = push_is_literal(scope, linitial(expr->args));
+	const LakeField *field = column_operand_null_field(scope->relation, scope->varno,
+													   list_nth(expr->args, is_commuted ? 1 : 0));
+	NullableDatum literal;
+	PushResult	status;
+
+	if (field == NULL)
+		return PUSH_NO;
+	status = push_operator(scope, expr, !negate, result);
+	if (status != PUSH_DONE)
+		return status;
+	if (!push_evaluate(scope, list_nth(expr->args, is_commuted ? 0 : 1), &literal))
+		return PUSH_LATER;
+	if (literal.isnull)
+		*result = push_leaf(scope, negate ? PREDICATE_IS_NULL : PREDICATE_NOT_NULL, field, NULL, 0);
+	else if (!negate)
+		*result = push_combine(scope, PREDICATE_OR, *result,
+							   push_leaf(scope, PREDICATE_IS_NULL, field, NULL, 0));
+	return PUSH_DONE;
+}
+
 /* Translates "operand op ANY (array)", or ALL. */
 static PushResult
 push_array(const PushScope *scope, ScalarArrayOpExpr *expr, bool negate, Predicate **result)
@@ -323,6 +348,8 @@ push_condition(const PushScope *scope, Expr *expr, bool negate,
 			if (list_length(((OpExpr *) expr)->args) != 2)
 				return PUSH_NO;
 			return push_operator(scope, (OpExpr *) expr, negate, result);
+		case T_DistinctExpr:
+			return push_distinct(scope, (DistinctExpr *) expr, negate, result);
 		case T_ScalarArrayOpExpr:
 			return push_array(scope, (ScalarArrayOpExpr *) expr, negate,
 							  result);
