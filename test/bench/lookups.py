@@ -15,6 +15,7 @@ VERSION_7 = (f"(lpad(to_hex((extract(epoch FROM {AT}) * 1000)::bigint), 12, '0')
 KEYS = {"ascending": ("bigint", "g"),
         "random_uuid": ("uuid", "md5(g::text)::uuid"),
         "ordered_uuid": ("uuid", VERSION_7),
+        "ordered_text": ("text", f"replace({VERSION_7}::text, '-', '')"),
         "random_text": ("text", "md5(g::text)")}
 NO_FILTER = ', "write.parquet.bloom-filter-enabled.column.id" = false'
 

@@ -7,7 +7,7 @@
  * block i belongs to block i / 2 of the smaller filter.
  *
  * A filter can be requested only for chunks whose values are out of order.  The
- * first page decides, so that an ascending key costs no hashing.
+ * first page decides, so that an ascending number or UUID costs no hashing.
  *
  * See BloomFilter.md, and BloomFilterHeader in parquet.thrift.
  */
@@ -19,7 +19,6 @@
 #include "parquet/read/bloom.h"
 #include "parquet/write/bloom_writer.h"
 #include "parquet/write/value_writer.h"
-#include "types/value.h"
 
 #define BLOCK_WORDS			8
 #define BLOCK_BYTES			(BLOCK_WORDS * sizeof(uint32_t))
@@ -105,60 +104,54 @@ take_value(const uint8_t **next, size_t width)
 	return value;
 }
 
-static bool
-is_byte_array(const ParquetField *field)
+/* Returns the byte of a fixed-width PLAIN value that has this rank; 0 is the most significant. */
+static uint8_t
+significant_byte(const ParquetField *field, const uint8_t *value, size_t width, size_t rank)
 {
-	return field->physical == PARQUET_BYTE_ARRAY ||
-		field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY;
+	return value[field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY ? rank : width - 1 - rank];
 }
 
-/* Compares two PLAIN values.  Ignoring the sign of numbers at worst costs a filter. */
+/* Compares two such values.  Ignoring the sign of numbers at worst costs a filter. */
 static int
-compare_values(const ParquetField *field, LakeBytes a, LakeBytes b)
+compare_values(const ParquetField *field, const uint8_t *a, const uint8_t *b, size_t width)
 {
-	if (is_byte_array(field))
-		return value_compare_bytes(a, b);
-	for (size_t i = a.len; i-- > 0;)
-	{
-		if (a.data[i] != b.data[i])
-			return a.data[i] - b.data[i];
-	}
-	return 0;
+	int			order = 0;
+
+	for (size_t rank = 0; rank < width && order == 0; rank++)
+		order = significant_byte(field, a, width, rank) - significant_byte(field, b, width, rank);
+	return order;
 }
 
 /*
  * Do the values of a page rise or fall, like those of a sequence or a clock?  Comparing only
  * a sample overlooks the local disorder that concurrent writers cause.
  *
- * Byte arrays must also start alike.  Random ones that were merely sorted have a range that
- * overlaps those of other files.
+ * Random values that were merely sorted have a range that overlaps those of other files.  They
+ * differ in their most significant byte, unless they are strings: a constant prefix, as in
+ * "cus_4f9a", cannot be told from the leading digits of a time.  So strings never count as ordered.
  */
 static bool
 is_ordered(const ParquetField *field, const uint8_t *values, size_t count)
 {
 	size_t		width = fixed_width(field);
 	size_t		step = count / ORDER_SAMPLES + 1;
-	LakeBytes	first = take_value(&values, width);
-	LakeBytes	previous = first;
+	const uint8_t *previous = values;
 	bool		rises = false;
 	bool		falls = false;
 
+	if (width == 0)
+		return false;
 	for (size_t i = step; i < count; i += step)
 	{
-		LakeBytes	value = previous;
-		int			order;
+		const uint8_t *value = values + i * width;
+		int			order = compare_values(field, value, previous, width);
 
-		for (size_t j = 0; j < step; j++)
-			value = take_value(&values, width);
-		order = compare_values(field, value, previous);
 		rises |= order > 0;
 		falls |= order < 0;
 		previous = value;
 	}
-	if (is_byte_array(field) && first.len > 0 && previous.len > 0 &&
-		first.data[0] != previous.data[0])
-		return false;
-	return !rises || !falls;
+	return !(rises && falls) &&
+		significant_byte(field, values, width, 0) == significant_byte(field, previous, width, 0);
 }
 
 void
