@@ -21,6 +21,7 @@
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/struct_member.h"
 #include "pg/relation/primary_key.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 
 /*
@@ -195,6 +196,22 @@ apply_cast(const Node *cast, Operand *operand)
 	return operand->form != STORED_LABEL && is_exact_type(operand->field->type->kind, target);
 }
 
+/*
+ * Are the values of a char(n) column known to be stored without padding?  A replica has only those
+ * that we copied, provided that all of its rows are in a source; other engines may change any other
+ * row.  In its history, the column may have had another type.
+ */
+static bool
+is_unpadded(const LakeRelation *relation, const LakeColumn *column)
+{
+	Oid			relid = relation->relid;
+
+	if (relation->is_replica && !relation->in_history && !replica_table.has_own_rows(relid) &&
+		replica_table.source(relid) != relid)
+		return true;
+	return primary_key_is_canonical(relation, column);
+}
+
 bool
 column_operand_match(const LakeRelation *relation, Index varno, Node *node, Operand *operand)
 {
@@ -206,7 +223,7 @@ column_operand_match(const LakeRelation *relation, Index varno, Node *node, Oper
 	{
 		if (!describe_field(column->field, column->type_oid, operand))
 			return false;
-		if (operand->form == STORED_PADDED && primary_key_is_canonical(relation, column))
+		if (operand->form == STORED_PADDED && is_unpadded(relation, column))
 			operand->form = STORED_KEY;
 		return true;
 	}
