@@ -48,9 +48,17 @@ SELECT filtered('by_uuid'), filtered('by_text'), filtered('by_int'), filtered('b
 \echo == no key, keys in order, and keys nearly in order
 SELECT load('no_key', NULL), load('by_serial', 'n'), load('by_v7', 'v7'), load('by_near', 'near, n');
 SELECT filtered('no_key'), filtered('by_serial'), filtered('by_v7'), filtered('by_near');
-\echo == sorting random UUIDs does not separate the files
-SELECT load('sorted', 'u', ', sort_by = u');
-SELECT filtered('sorted');
+\echo == sorting random keys does not separate the files
+SELECT load('sorted', 'u', ', sort_by = u'), load('sorted_text', 't', ', sort_by = t');
+CREATE TABLE sorted_int (LIKE all_rows, PRIMARY KEY (i)) USING iceberg WITH (server = key_filters, sort_by = i);
+INSERT INTO sorted_int SELECT n, part, u, t, abs(i) << 31, d, v7, near FROM even;
+SELECT filtered('sorted'), filtered('sorted_text'),
+  properties('SELECT * FROM sorted_int WHERE i = 1::bigint << 61', '{Row Groups Skipped By Bloom}', 'ANALYZE');
+\echo == a join probes the filters for up to a thousand keys
+CREATE TABLE wanted AS SELECT n, u FROM all_rows WHERE n % 8 = 0 AND n < 800;
+ANALYZE wanted, by_uuid;
+SELECT answer(q, ''), properties(q, '{Runtime Filter,Row Groups Skipped By Bloom}', 'ANALYZE')
+FROM concat('SELECT count(b.t) FROM by_uuid b JOIN wanted USING (u)') q;
 \echo == properties decide
 SELECT load('chosen', 'u, n', ', "write.parquet.bloom-filter-enabled.column.u" = false,
   "write.parquet.bloom-filter-enabled.column.n" = true, "write.parquet.bloom-filter-enabled.column.t" = true');
@@ -90,6 +98,22 @@ CREATE UNIQUE INDEX ON source (i);
 SELECT FROM lake.rewrite_data_files('source_lake', options => '{"rewrite-all": true}');
 SELECT filtered('source_lake'), is_cheap('source_lake', $$t = 'key 8'$$), is_cheap('source_lake', 'i = 5');
 SELECT lake.drop_mirror('source');
+
+\echo == a refresh writes keys in order, and char(n) without padding
+CREATE TABLE customers (id text PRIMARY KEY, code char(40) UNIQUE, retyped varchar);
+SELECT lake.mirror('customers', 'key_filters');
+CALL lake.refresh_mirrors('customers');
+SELECT format($$INSERT INTO customers SELECT 'cus_' || md5(n::text), md5((-n)::text), 'a ' FROM generate_series(%s, 900, 3) n$$, i),
+  $$CALL lake.refresh_mirrors('customers')$$ FROM generate_series(1, 3) i \gexec
+CREATE FUNCTION look_up(qual text) RETURNS text RETURN answer('SELECT count(id) FROM @ WHERE ' || qual, 'customers_lake') || ' ' ||
+  concat(properties('SELECT * FROM customers_lake WHERE ' || qual, '{Row Groups Skipped By Bloom}', 'ANALYZE'));
+SELECT look_up($$id = 'cus_' || md5('7')$$), look_up($$code = (md5('-7') || ' ')::bpchar$$);
+INSERT INTO customers VALUES ('pending', 'new ');
+SELECT look_up($$code = 'new'$$), look_up($$code LIKE 'new'$$), look_up($$code LIKE 'new %'$$);
+ALTER TABLE customers ALTER retyped TYPE char(3);
+CALL lake.refresh_mirrors('customers');
+SELECT look_up($$retyped = 'a'$$);
+SELECT lake.drop_mirror('customers');
 
 SET client_min_messages = warning;
 DROP SCHEMA key_filters CASCADE;

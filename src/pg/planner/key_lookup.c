@@ -127,3 +127,24 @@ key_lookup_fraction(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan
 		files = Min(files, estimate_files(root, baserel, plan, key, equalities));
 	return (Max(files, 1) + plan->planned_files - plan->own_files) / plan->planned_files;
 }
+
+List *
+key_lookup_columns(const LakePlan *plan)
+{
+	const LakeRelation *relation = plan->relation;
+	List	   *attnums = NIL;
+
+	if (plan->is_unavailable)
+		return NIL;
+	foreach_ptr(const List, key, write_keys_find(relation, relation->table))
+	{
+		for (int i = 0; i < relation->column_count && list_length(key) == 1; i++)
+		{
+			const LakeColumn *column = &relation->columns[i];
+
+			if (column->field != NULL && column->field->id == linitial_int(key))
+				attnums = lappend_int(attnums, column->attnum);
+		}
+	}
+	return attnums;
+}

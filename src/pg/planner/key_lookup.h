@@ -13,4 +13,7 @@
 extern double key_lookup_fraction(PlannerInfo *root, const RelOptInfo *baserel,
 								  const LakePlan *plan);
 
+/* Returns the attribute numbers of the columns by which a row can be looked up on their own. */
+extern List *key_lookup_columns(const LakePlan *plan);
+
 #endif							/* LAKE_KEY_LOOKUP_H */

@@ -33,6 +33,7 @@
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/composite_key.h"
 #include "pg/planner/cost.h"
+#include "pg/planner/key_lookup.h"
 #include "pg/planner/key_overlap.h"
 #include "pg/planner/member_columns.h"
 #include "pg/planner/not_null.h"
@@ -786,6 +787,7 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_READS_ALL)) =
 		root->tuple_fraction <= 0 ? list_make1_int(true) : NIL;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) = unused;
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_KEYS)) = key_lookup_columns(plan);
 	plan_private_add_widened(scan, widened);
 	member_columns_find_keys(root, rel, pushed);
 	member_columns_add(plan, scan);

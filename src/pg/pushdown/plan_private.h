@@ -55,6 +55,12 @@ typedef enum LakePrivate
 	/* Integer list of the attributes that are fetched but never read. */
 	LAKE_PRIVATE_UNUSED,
 
+	/*
+	 * Integer list of the attributes that are each a key, and so have Bloom
+	 * filters.
+	 */
+	LAKE_PRIVATE_KEYS,
+
 	/* Not NIL if the query is expected to fetch all rows of the scan. */
 	LAKE_PRIVATE_READS_ALL,
 

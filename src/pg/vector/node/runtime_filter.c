@@ -25,6 +25,7 @@
 #include "pg/vector/node/runtime_filter.h"
 
 #define MIN_LISTED_KEYS		64
+#define MAX_PROBED_KEYS		1000
 #define MAX_LISTED_KEYS		100000
 #define ROWS_PER_LISTED_KEY 128
 #define BYTES_PER_LISTED_KEY ((Size) 1 << 10)
@@ -52,6 +53,12 @@ void
 runtime_filter_list_more(RuntimeFilter *filter, double rows)
 {
 	filter->max_listed = Max(filter->max_listed, Min(rows / ROWS_PER_LISTED_KEY, MAX_LISTED_KEYS));
+}
+
+void
+runtime_filter_list_for_lookup(RuntimeFilter *filter)
+{
+	filter->max_listed = Max(filter->max_listed, MAX_PROBED_KEYS);
 }
 
 void

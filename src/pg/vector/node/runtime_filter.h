@@ -43,6 +43,12 @@ extern RuntimeFilter *runtime_filter_create(const VectorType *type, int key);
  */
 extern void runtime_filter_list_more(RuntimeFilter *filter, double rows);
 
+/*
+ * Lets the filter list as many keys as are worth probing for in the Bloom filters of files.  Those
+ * err for one key in a thousand, so a longer list would exclude few files.
+ */
+extern void runtime_filter_list_for_lookup(RuntimeFilter *filter);
+
 /* Empties the filter for a new build. */
 extern void runtime_filter_reset(RuntimeFilter *filter);
 

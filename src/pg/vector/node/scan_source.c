@@ -160,6 +160,7 @@ scan_source_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	Form_pg_attribute form = TupleDescAttr(scan_desc(self), column);
 	const List *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
+	const List *keys = list_nth(plan->fdw_private, LAKE_PRIVATE_KEYS);
 	ColumnFilter *entry;
 
 	/*
@@ -178,6 +179,8 @@ scan_source_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	else
 		entry->column = (Expr *) makeVar(plan->scan.scanrelid, column + 1, form->atttypid,
 										 form->atttypmod, form->attcollation, 0);
+	if (IsA(entry->column, Var) && list_member_int(keys, ((Var *) entry->column)->varattno))
+		runtime_filter_list_for_lookup(filter);
 	self->filters = lappend(self->filters, entry);
 	scan->runtime_columns = list_append_unique(scan->runtime_columns, entry->column);
 	return true;
