@@ -47,7 +47,7 @@ SELECT * FROM shape('SELECT * FROM few WHERE NOT EXISTS
     (SELECT FROM orders o WHERE o.id = few.k)');
 -- what cannot be pushed is evaluated by the scan
 SELECT * FROM shape('SELECT * FROM few JOIN orders o
-    ON o.id = k AND length(o.status) = s AND o.id IS DISTINCT FROM s');
+    ON o.id = k AND length(o.status) = s AND abs(o.id) IS DISTINCT FROM s');
 -- A clause with columns of the lake table on both sides is not pushed down.
 SELECT * FROM shape('SELECT * FROM few JOIN orders o ON o.id = o.customer_id + k');
 -- An expression over the outer relation is pushed down unless it is volatile.
