@@ -276,18 +276,23 @@ COMMIT;
 SELECT cancels(:'last');
 CALL clean();
 
--- A copy that another catalog reads through a path_map does not keep the original's files.
-CALL busy_table('original');
-SELECT metadata_file('original') AS last, directory('original') AS original \gset
-\set map :original=:original-copy
-CREATE SERVER needed_copy FOREIGN DATA WRAPPER lakefdw
-  OPTIONS (warehouse :'warehouse', catalog_name 'needed_copy', path_map :'map');
-INSERT INTO lake.iceberg_tables VALUES ('needed_copy', 'n', 'original', :'last');
-DROP TABLE original;
+-- A version that was never queued is found in a former directory, even from that of the data files.
+CALL busy_table('unlogged');
+SELECT directory('unlogged') AS unlogged \gset
+SELECT FROM lake.set_properties('unlogged', jsonb_build_object('write.data.path', :'unlogged' || '-data',
+  'write.metadata.delete-after-commit.enabled', 'false', 'write.metadata.previous-versions-max', '1'));
+INSERT INTO unlogged VALUES (2);
+SELECT metadata_file('unlogged') AS earlier, file_path AS data FROM lake.files('unlogged') WHERE file_path ~ '-data/' \gset
+SELECT FROM lake.set_properties('unlogged', jsonb_build_object('write.metadata.path', :'unlogged' || '-moved'));
+INSERT INTO unlogged VALUES (3);
+INSERT INTO unlogged VALUES (4);
+DROP TABLE unlogged;
+INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 'unlogged', :'earlier');
 CALL clean();
-SELECT count(*) FROM files_in(:'original');
-DELETE FROM lake.iceberg_tables WHERE catalog_name = 'needed_copy';
-DROP SERVER needed_copy;
+SELECT (pg_stat_file(:'data', true)).size > 0;
+DELETE FROM lake.iceberg_tables WHERE table_name = 'unlogged';
+\setenv UNLOGGED :unlogged
+\! rm -rf "$UNLOGGED" "$UNLOGGED"-data "$UNLOGGED"-moved
 
 -- Nothing is deleted while two entries of other names have the table.
 CALL busy_table('twice');

@@ -7,15 +7,12 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "utils/acl.h"
 
 #include "base/text.h"
 #include "io/location.h"
 #include "pg/catalog/hosted_catalog.h"
-#include "pg/catalog/registry.h"
 #include "pg/cleanup/hosted_entries.h"
 #include "pg/util/compat.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
 
@@ -55,50 +52,11 @@ add_entry(HostedEntries *entries, Oid server, HostedEntry *entry)
 	}
 }
 
-/*
- * Returns a list of the LakeServerOptions of the servers that have a path_map for another catalog
- * in the same iceberg_tables.  Other roles' servers do not count, since they could hide an entry.
- */
-static List *
-find_mapping_servers(const LakeServerOptions *server)
-{
-	List	   *found = NIL;
-
-	foreach_oid(oid, lake_servers_list())
-	{
-		LakeServerOptions *other = palloc(sizeof *other);
-
-		options_get_server(oid, other);
-		if (other->path_map != NULL && strcmp(other->catalog, server->catalog) == 0 &&
-			strcmp(other->catalog_schema, server->catalog_schema) == 0 &&
-			!servers_share_catalog(other, server) && has_privs_of_role(other->owner, server->owner))
-			found = lappend(found, other);
-	}
-	return found;
-}
-
-/*
- * Applies the path_map of an entry's own server.  A copy of a table has the original's locations.
- */
-static const char *
-map_location(const List *servers, const char *catalog_name, const char *location)
-{
-	LakePathRules rules = {0};
-
-	foreach_ptr(const LakeServerOptions, server, servers)
-	{
-		if (strcmp(server->catalog_name, catalog_name) == 0)
-			path_rules_add_map(lake_current_arena(), &rules, server->path_map);
-	}
-	return path_rules_map(lake_current_arena(), &rules, location);
-}
-
 /* Adds the tables of all catalogs that share their iceberg_tables with a server. */
 static void
 read_catalogs(HostedEntries *entries, const LakeServerOptions *server)
 {
 	MemoryContext caller = MemoryContextSwitchTo(entries->context);
-	List	   *mapping_servers = find_mapping_servers(server);
 	HostedHeap	heap;
 	SysScanDesc scan;
 	HeapTuple	tuple;
@@ -120,9 +78,7 @@ read_catalogs(HostedEntries *entries, const LakeServerOptions *server)
 		entry = palloc0(sizeof *entry);
 		entry->catalog_name = hosted_heap_text(&heap, tuple, HOSTED_CATALOG_NAME);
 		entry->ident = row.ident;
-		entry->directory = location_parent(lake_current_arena(),
-										   map_location(mapping_servers, entry->catalog_name,
-														row.location));
+		entry->directory = location_parent(lake_current_arena(), row.location);
 		add_entry(entries, server->oid, entry);
 	}
 	systable_endscan(scan);

@@ -11,7 +11,7 @@ typedef struct HostedEntry
 {
 	const char *catalog_name;
 	TableIdent	ident;
-	const char *directory;		/* of its metadata file */
+	const char *directory;		/* of its metadata file, as the entry has it */
 } HostedEntry;
 
 /* The catalogs that have been read so far.  Set context, and zero the rest. */

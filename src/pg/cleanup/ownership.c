@@ -114,7 +114,7 @@ ownership_cancel_purge(const char *metadata_location)
 				errmsg("metadata file \"%s\" is queued for deletion",
 					   name_from_lake(metadata_location)),
 				errdetail("Another engine can register only the last version of a purged table, and only within lakefdw.deletion_delay."),
-				errhint("Recover the table with lake.undrop_table() or lake.register_table() first."));
+				errhint("See \"Recover a purged table\" in the manual (doc/troubleshooting.md)."));
 
 	/* Wait for any other transaction that is canceling the same purge. */
 	(void) LockAcquire(lock_tag(LOCK_TABLE, version->uuid), ExclusiveLock, false, false);
