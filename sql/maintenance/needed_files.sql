@@ -276,23 +276,18 @@ COMMIT;
 SELECT cancels(:'last');
 CALL clean();
 
--- A version that was never queued is found in a former directory, even from that of the data files.
-CALL busy_table('unlogged');
-SELECT directory('unlogged') AS unlogged \gset
-SELECT FROM lake.set_properties('unlogged', jsonb_build_object('write.data.path', :'unlogged' || '-data',
-  'write.metadata.delete-after-commit.enabled', 'false', 'write.metadata.previous-versions-max', '1'));
-INSERT INTO unlogged VALUES (2);
-SELECT metadata_file('unlogged') AS earlier, file_path AS data FROM lake.files('unlogged') WHERE file_path ~ '-data/' \gset
-SELECT FROM lake.set_properties('unlogged', jsonb_build_object('write.metadata.path', :'unlogged' || '-moved'));
-INSERT INTO unlogged VALUES (3);
-INSERT INTO unlogged VALUES (4);
-DROP TABLE unlogged;
-INSERT INTO lake.iceberg_tables VALUES ('second', 'n', 'unlogged', :'earlier');
-CALL clean();
-SELECT (pg_stat_file(:'data', true)).size > 0;
-DELETE FROM lake.iceberg_tables WHERE table_name = 'unlogged';
-\setenv UNLOGGED :unlogged
-\! rm -rf "$UNLOGGED" "$UNLOGGED"-data "$UNLOGGED"-moved
+-- The same holds in an object store, whatever the engine calls its scheme.
+BEGIN;
+SET LOCAL lakefdw.deletion_delay = '1h';
+INSERT INTO lake_private.queued_deletions (server, table_uuid, table_name, path, kind, is_redundant, written_at)
+VALUES ('needed_files', 'u', 'purged', 's3://b/t/data/a', 'data', NULL, NULL),
+  ('needed_files', 'u', 'purged', 's3://b/t/metadata/00000-a', 'metadata', false, NULL),
+  ('needed_files', 'u', 'purged', 's3://b/old/00001-a', 'metadata', true, now()),
+  ('needed_files', 'u', 'purged', 's3://b/t/metadata/00002-a', 'metadata', false, 'infinity');
+UPDATE lake_private.queued_deletions SET queued_at = now() WHERE table_uuid = 'u';
+SELECT cancels(location) FROM unnest('{s3a://b/t/metadata/00002-a, s3://b/old/00001-a, s3://b/t/metadata/00000-a,
+  s3://c/t/metadata/00002-a}'::text[]) location;
+ROLLBACK;
 
 -- Nothing is deleted while two entries of other names have the table.
 CALL busy_table('twice');

@@ -91,9 +91,6 @@ static const char *const kinds[TABLE_FILE_KINDS] = {
  */
 #define LAST_VERSION_MARK DT_NOEND
 
-/* Likewise, that of its versions in other directories than the last */
-#define MOVED_VERSION_MARK DT_NOBEGIN
-
 struct DeletionQueue
 {
 	Relation	rel;
@@ -165,26 +162,21 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	return directory != NULL;
 }
 
-static const char *
-comparable_directory(const char *location)
-{
-	LakeArena  *arena = lake_current_arena();
-
-	return location_comparable(arena, location_parent(arena, location));
-}
-
 bool
-deletion_queue_add_purged(DeletionQueue *queue, const char *location, int64 size, const char *last)
+deletion_queue_add_purged(DeletionQueue *queue, const char *location, int64 size, bool is_last)
 {
-	bool		is_last = strcmp(location, last) == 0;
-	bool		is_moved = strcmp(comparable_directory(location), comparable_directory(last)) != 0;
 	bool		is_added;
 
-	queue->values[QUEUE_WRITTEN_AT] =
-		TimestampTzGetDatum(is_last ? LAST_VERSION_MARK : MOVED_VERSION_MARK);
-	queue->nulls[QUEUE_WRITTEN_AT] = !is_last && !is_moved;
+	/*
+	 * With is_redundant set, the index tells these rows from those of other
+	 * files.
+	 */
+	queue->values[QUEUE_IS_REDUNDANT] = BoolGetDatum(false);
+	queue->nulls[QUEUE_IS_REDUNDANT] = false;
+	queue->values[QUEUE_WRITTEN_AT] = TimestampTzGetDatum(LAST_VERSION_MARK);
+	queue->nulls[QUEUE_WRITTEN_AT] = !is_last;
 	is_added = deletion_queue_add(queue, TABLE_FILE_METADATA, location, size);
-	queue->nulls[QUEUE_WRITTEN_AT] = true;
+	queue->nulls[QUEUE_IS_REDUNDANT] = queue->nulls[QUEUE_WRITTEN_AT] = true;
 	return is_added;
 }
 
@@ -566,62 +558,63 @@ deletion_queue_recover(const CleanupTable *table)
 		deletion_queue_cancel(table->version->uuid, recovery.dropped_at);
 }
 
-typedef struct VersionSearch
+static bool
+is_same_location(const char *a, const char *b)
 {
-	const char *location;		/* comparable */
-	Relation	rel;
-	QueuedFile *found;
-} VersionSearch;
+	LakeArena  *arena = lake_current_arena();
 
-/* QueueVisitor */
-static void
-match_version(void *arg, const QueuedFile *file)
-{
-	VersionSearch *search = arg;
-
-	if (file->kind == TABLE_FILE_METADATA && (search->found == NULL || file->is_last_version) &&
-		strcmp(location_comparable(lake_current_arena(), file->path), search->location) == 0)
-		search->found = deletion_queue_decode(search->rel, heap_copytuple(file->tuple));
+	return strcmp(location_comparable(arena, a), location_comparable(arena, b)) == 0;
 }
 
-/* Searches the rows of those tables that have a row with a mark in the wanted directory. */
-static void
-search_marked_tables(VersionSearch *search, TimestampTz mark)
+/*
+ * Returns the row for a metadata file if it belongs to the table with this last version, or NULL.
+ * Every new table has a first version, so that is looked for only in the last one's directory.
+ */
+static QueuedFile *
+find_version(QueuedFile *last, const char *location)
 {
-	const char *directory = comparable_directory(search->location);
-	Oid			index = get_relname_relid("deletion_queue_written",
-										  RelationGetNamespace(search->rel));
-	List	   *uuids = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	row;
+	LakeArena  *arena = lake_current_arena();
 
-	ScanKeyInit(&key, QUEUE_WRITTEN_AT + 1, BTEqualStrategyNumber, F_TIMESTAMPTZ_EQ,
-				TimestampTzGetDatum(mark));
-	scan = systable_beginscan(search->rel, index, OidIsValid(index), NULL, 1, &key);
-	while ((row = systable_getnext(scan)) != NULL)
+	if (is_same_location(last->path, location))
+		return last;
+	if (strncmp(location_name(location), "00000-", strlen("00000-")) == 0 &&
+		!is_same_location(location_parent(arena, last->path), location_parent(arena, location)))
+		return NULL;
+	foreach_ptr(QueuedFile, version,
+				list_concat(deletion_queue_versions(last->uuid, false, SIZE_MAX),
+							deletion_queue_versions(last->uuid, true, SIZE_MAX)))
 	{
-		const QueuedFile *marked = deletion_queue_decode(search->rel, row);
-
-		CHECK_FOR_INTERRUPTS();
-		if (strcmp(comparable_directory(marked->path), directory) == 0)
-			uuids = list_append_unique(uuids, makeString(pstrdup(marked->uuid)));
+		if (is_same_location(version->path, location))
+			return version;
 	}
-	systable_endscan(scan);
-	foreach_node(String, uuid, uuids)
-		deletion_queue_visit(uuid->sval, match_version, search);
+	return NULL;
 }
 
 QueuedFile *
 deletion_queue_find_purged(const char *metadata_location)
 {
-	VersionSearch search = {
-		location_comparable(lake_current_arena(), metadata_location),
-		private_table_open("queued_deletions", AccessShareLock)
-	};
+	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
+	Oid			index = get_relname_relid("deletion_queue_written", RelationGetNamespace(rel));
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake purged table",
+												  ALLOCSET_DEFAULT_SIZES);
+	QueuedFile *found = NULL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	row;
 
-	search_marked_tables(&search, LAST_VERSION_MARK);
-	search_marked_tables(&search, MOVED_VERSION_MARK);
-	table_close(search.rel, NoLock);
-	return search.found;
+	ScanKeyInit(&key, QUEUE_WRITTEN_AT + 1, BTEqualStrategyNumber, F_TIMESTAMPTZ_EQ,
+				TimestampTzGetDatum(LAST_VERSION_MARK));
+	scan = systable_beginscan(rel, index, OidIsValid(index), NULL, 1, &key);
+	while (found == NULL && (row = systable_getnext(scan)) != NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(scratch);
+
+		CHECK_FOR_INTERRUPTS();
+		MemoryContextReset(scratch);
+		found = find_version(deletion_queue_decode(rel, heap_copytuple(row)), metadata_location);
+		MemoryContextSwitchTo(caller);
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+	return found;
 }

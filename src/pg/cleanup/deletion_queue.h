@@ -60,11 +60,11 @@ extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogE
 										int64 size, bool is_redundant);
 
 /*
- * Likewise for a metadata file of a table that is being purged, whose last version is at "last".
- * The row of that one says so, because its tags can still claim the table's files.
+ * Likewise for a metadata file of a table that is being purged.  The row of the last one says so,
+ * because the tags of that version can still claim the table's files.
  */
 extern bool deletion_queue_add_purged(DeletionQueue *queue, const char *location, int64 size,
-									  const char *last);
+									  bool is_last);
 
 /* Queues a data file with the table and the directory of another row.  Its delay begins now. */
 extern void deletion_queue_add_beside(const QueuedFile *other, const char *path, int64 size);
@@ -108,7 +108,7 @@ extern void deletion_queue_recover(const CleanupTable *table);
 
 /*
  * Returns the palloc'd row of a metadata file if its table has been purged, or else NULL.  The
- * location is in UTF-8, and can have any scheme.  Reads about one row of each other purged table.
+ * location is in UTF-8, and can have any scheme.  Reads only the rows of purged tables' versions.
  */
 extern QueuedFile *deletion_queue_find_purged(const char *metadata_location);
 

@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/other_tables.h"
@@ -76,24 +75,6 @@ try_entry(const CleanupTable *queued, const HostedEntry *entry, Candidate *candi
 	return other.version != NULL;
 }
 
-/* Returns the entries in the queued directories, and in all others that the table has had. */
-static List *
-find_entries(const CleanupTable *queued, HostedEntries *entries)
-{
-	CleanupTable widened = *queued;
-
-	widened.directories = list_copy(queued->directories);
-	foreach_ptr(const ConfinedPath, path,
-				confinement_record(queued->server, queued->metadata_directory))
-	{
-		const char *directory = cleanup_table_path(queued, path->location);
-
-		if (path->access == PATH_WRITE && cleanup_table_find(&widened, directory) == NULL)
-			widened.directories = lappend(widened.directories, (void *) directory);
-	}
-	return hosted_entries_find(entries, &widened);
-}
-
 /*
  * Looks for a hosted table under any name and in any catalog, given the candidate with its last
  * known name.  Copies have the same UUID, so an entry in the queued metadata directory comes first,
@@ -109,7 +90,7 @@ search_hosted(const CleanupTable *queued, HostedEntries *entries, Candidate *can
 		is_queued_directory(queued, location_parent(lake_current_arena(),
 													candidate->version->metadata_location)))
 		return;
-	found = find_entries(queued, entries);
+	found = hosted_entries_find(entries, queued);
 	foreach_ptr(const HostedEntry, entry, found)
 	{
 		if (!is_queued_directory(queued, entry->directory))

@@ -51,7 +51,8 @@ queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 	bool		is_queued;
 
 	if (kind == TABLE_FILE_METADATA && purge->last_version != NULL)
-		is_queued = deletion_queue_add_purged(purge->queue, location, size, purge->last_version);
+		is_queued = deletion_queue_add_purged(purge->queue, location, size,
+											  strcmp(location, purge->last_version) == 0);
 	else
 		is_queued = deletion_queue_add(purge->queue, kind, location, size);
 	if (!is_queued)
