@@ -144,7 +144,7 @@ DROP TABLE heap, lake;
 CREATE TABLE stored (id int, c text) USING iceberg WITH (partition_by = 'truncate(2, c)');
 CREATE TABLE strings AS
 SELECT unnest(ARRAY['', 'a', E'a\t', E'a\tb', 'a b', 'a!', 'a%', 'ab', 'b', 'é']) AS string;
-INSERT INTO stored SELECT row_number() OVER (), string || repeat(' ', spaces)
+INSERT INTO stored SELECT row_number() OVER (), left(string || repeat(' ', spaces), 4)
 FROM strings, unnest('{0, 1, 9}'::int[]) spaces;
 CREATE FOREIGN TABLE lake (id int, c char(4) COLLATE "C") SERVER widened OPTIONS ("table" 'stored');
 CREATE TABLE heap AS TABLE lake;
@@ -155,7 +155,20 @@ SELECT check_all(array_agg(format('%s %s %L', operand, op, string || suffix)))
 FROM unnest('{c, c::text}'::text[]) operand, unnest('{=, <, <=, >, >=, LIKE}'::text[]) op, strings,
   unnest('{"", " ", "%"}'::text[]) suffix;
 
--- A key is stored without padding, so equality is exact.
+-- Equality is widened if the spellings are too many, or have no limit.
+CREATE FOREIGN TABLE roomy (c char(66), s varchar(4) OPTIONS (column_name 'c')) SERVER widened OPTIONS ("table" 'stored');
+SELECT q, answer('SELECT count(*) FROM @ WHERE ' || q, 'roomy'),
+  left(properties('SELECT * FROM roomy WHERE ' || q, '{Pushed Filter,Widened Filter}'), 50)
+FROM unnest(ARRAY[$$c = 'ab'$$, $$c = 'a'$$, $$c IN ('a', 'ab')$$, $$s::bpchar = 'a'$$]) q;
+
+-- Padding beyond the length is not in the list, so it cannot be read.  ALTER TYPE removes it.
+CREATE TABLE excess USING iceberg AS SELECT 'a    ' AS c;
+CREATE FOREIGN TABLE too_short (c char(4)) SERVER widened OPTIONS ("table" 'excess');
+TABLE too_short;
+ALTER TABLE excess ALTER c TYPE char(4);
+SELECT c FROM excess WHERE c = 'a';
+
+-- A key follows the same rule.
 CREATE TABLE keyed (c char(4) PRIMARY KEY) USING iceberg;
 INSERT INTO keyed VALUES ('a '), ('ab');
 SELECT q, compare('SELECT count(*) FROM keyed WHERE ' || q, '{Pushed Filter,Widened Filter}')
@@ -166,7 +179,12 @@ CREATE FOREIGN TABLE as_text (c text NOT NULL) SERVER widened OPTIONS ("table" '
 CREATE FOREIGN TABLE padded (c char(4) COLLATE "C" NOT NULL) SERVER widened OPTIONS ("table" 'other', primary_key 'c');
 INSERT INTO as_text VALUES ('a   ');
 SELECT q, answer(format('DELETE FROM @ WHERE %s RETURNING 1', q), 'padded')
-FROM unnest(ARRAY[$$c <> 'a'$$, $$c > 'a'$$, $$c::text NOT IN ('a', 'b')$$, $$c::text LIKE 'a_%'$$]) q;
+FROM unnest(ARRAY[$$c <> 'a'$$, $$c > 'a'$$, $$c::text NOT IN ('a', 'b')$$, $$c::text LIKE 'a_%'$$,
+  $$c = 'a   '::text$$, $$c::text IN ('a   ', 'b')$$]) q;
+SELECT count(*) FROM as_text;
+SELECT count(*) FROM padded WHERE c = 'a';
+SELECT c FROM padded WHERE c = 'a';
+DELETE FROM padded WHERE c = 'a';
 SELECT count(*) FROM as_text;
 
 -- ---- enums ----

@@ -55,9 +55,9 @@ coerce_time(const Coercion *coercion, Datum value)
 	return value;
 }
 
-/* Checks the length.  Unlike a cast, this does not drop trailing spaces. */
-static Datum
-coerce_varchar(const Coercion *coercion, Datum value)
+/* Raises an error if a string is too long.  Unlike a cast, this counts trailing spaces. */
+static void
+check_length(const Coercion *coercion, Oid type_oid, Datum value)
 {
 	text	   *string = DatumGetTextPP(value);
 	int			size = VARSIZE_ANY_EXHDR(string);
@@ -66,15 +66,25 @@ coerce_varchar(const Coercion *coercion, Datum value)
 	if (size > limit && pg_mbstrlen_with_len(VARDATA_ANY(string), size) > limit)
 		ereport(ERROR,
 				errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
-				errmsg("value too long for type character varying(%d)",
-					   limit));
+				errmsg("value too long for type %s",
+					   format_type_with_typemod(type_oid, coercion->typmod)));
+}
+
+static Datum
+coerce_varchar(const Coercion *coercion, Datum value)
+{
+	check_length(coercion, VARCHAROID, value);
 	return value;
 }
 
-/* Pads to the declared length; only trailing spaces can be truncated. */
+/*
+ * Pads to the declared length.  Excess padding is an error, because a lookup lists only the
+ * spellings up to that length; see pushdown/padded_range.c.
+ */
 static Datum
 coerce_bpchar(const Coercion *coercion, Datum value)
 {
+	check_length(coercion, BPCHAROID, value);
 	lake_arena_expect(lake_current_arena(), coercion->typmod);
 	return DirectFunctionCall3(bpchar, value,
 							   Int32GetDatum(coercion->typmod),

@@ -20,8 +20,6 @@
 #include "pg/datum/typemap.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/struct_member.h"
-#include "pg/relation/primary_key.h"
-#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 
 /*
@@ -196,20 +194,14 @@ apply_cast(const Node *cast, Operand *operand)
 	return operand->form != STORED_LABEL && is_exact_type(operand->field->type->kind, target);
 }
 
-/*
- * Are the values of a char(n) column known to be stored without padding?  A replica has only those
- * that we copied, provided that all of its rows are in a source; other engines may change any other
- * row.  In its history, the column may have had another type.
- */
-static bool
-is_unpadded(const LakeRelation *relation, const LakeColumn *column)
+/* Returns n for a column of type char(n), or of a domain over it.  Otherwise returns 0. */
+static int
+padded_length(const LakeColumn *column)
 {
-	Oid			relid = relation->relid;
+	int32		typmod = column->typmod;
+	Oid			base = getBaseTypeAndTypmod(column->type_oid, &typmod);
 
-	if (relation->is_replica && !relation->in_history && !replica_table.has_own_rows(relid) &&
-		replica_table.source(relid) != relid)
-		return true;
-	return primary_key_is_canonical(relation, column);
+	return base == BPCHAROID && typmod >= 0 ? typmod - VARHDRSZ : 0;
 }
 
 bool
@@ -223,8 +215,7 @@ column_operand_match(const LakeRelation *relation, Index varno, Node *node, Oper
 	{
 		if (!describe_field(column->field, column->type_oid, operand))
 			return false;
-		if (operand->form == STORED_PADDED && is_unpadded(relation, column))
-			operand->form = STORED_KEY;
+		operand->max_length = padded_length(column);
 		return true;
 	}
 	if (match_member(relation, varno, node, operand))
@@ -262,5 +253,5 @@ column_operand_sort_field(const LakeRelation *relation, Index varno, Node *node,
 	 */
 	if (operand.form == STORED_NANOSECONDS && !lake_truncate_nanoseconds)
 		return operand.field;
-	return operand.form == STORED_VALUE || operand.form == STORED_KEY ? operand.field : NULL;
+	return operand.form == STORED_VALUE ? operand.field : NULL;
 }

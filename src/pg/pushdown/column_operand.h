@@ -12,8 +12,7 @@ typedef enum StoredForm
 {
 	STORED_VALUE,				/* they compare alike */
 	STORED_LABEL,				/* of an enum, so only equality is alike */
-	STORED_PADDED,				/* char(n), with any number of trailing spaces */
-	STORED_KEY,					/* likewise, but looked up without them */
+	STORED_PADDED,				/* char(n), with or without trailing spaces */
 	STORED_NANOSECONDS			/* of a timestamp, which has microseconds */
 } StoredForm;
 
@@ -23,6 +22,7 @@ typedef struct Operand
 	const LakeField *field;
 	Oid			type_oid;		/* after lossless casts; never a domain */
 	StoredForm	form;
+	int			max_length;		/* n for a char(n) column, or else 0 */
 } Operand;
 
 /*

@@ -101,6 +101,18 @@ match_pattern(const PushScope *scope, const Comparison *comparison, const Operan
 	return push_leaf(scope, comparison->op, operand->field, &value, 1);
 }
 
+/* Returns the predicate for a char(n) column, which is exact if possible, or else NULL. */
+static Predicate *
+compare_padded(const PushScope *scope, PredicateOp op, const Operand *operand, Oid type_oid,
+			   Datum value)
+{
+	Predicate  *list = op == PREDICATE_EQ ? padded_list(scope, operand, type_oid, &value, 1) : NULL;
+
+	if (list != NULL || !scope->may_widen)
+		return list;
+	return padded_range_predicate(scope, op, operand->field, type_oid, value);
+}
+
 /* ---- enums ---- */
 
 /* Does a member of an enum satisfy an inequality with another? */
@@ -158,21 +170,6 @@ list_labels(const PushScope *scope, PredicateOp op, const Operand *operand, Datu
 
 /* ---- single values ---- */
 
-/*
- * Implements column_operand_match() for the operand.  Equality looks up a char(n) key as we store
- * it, like a key check.  Any other test could accept a key that another engine has padded, and a
- * DELETE would then remove a row that does not match.
- */
-static bool
-match_column(const PushScope *scope, const Comparison *comparison, Operand *operand)
-{
-	if (!column_operand_match(scope->relation, scope->varno, comparison->operand, operand))
-		return false;
-	if (operand->form == STORED_KEY)
-		operand->form = comparison->op == PREDICATE_EQ ? STORED_VALUE : STORED_PADDED;
-	return true;
-}
-
 /* Can the stored values of a column be tested against a literal of this type? */
 static bool
 is_comparable(const PushScope *scope, const Comparison *comparison, const Operand *operand,
@@ -180,9 +177,11 @@ is_comparable(const PushScope *scope, const Comparison *comparison, const Operan
 {
 	if (!value_is_comparable(operand->field->type, type_oid) || !is_bytewise(comparison, operand))
 		return false;
-	if (operand->form == STORED_PADDED)
-		return scope->may_widen && padded_range_supports(comparison->op);
-	return true;
+	if (operand->form != STORED_PADDED)
+		return true;
+	if (comparison->op == PREDICATE_EQ && operand->max_length > 0)
+		return true;
+	return scope->may_widen && padded_range_supports(comparison->op);
 }
 
 /* Returns the predicate for a column and a value that is not null, or NULL. */
@@ -191,7 +190,7 @@ compare_column(const PushScope *scope, const Comparison *comparison, const Opera
 			   Oid type_oid, Datum value)
 {
 	if (operand->form == STORED_PADDED)
-		return padded_range_predicate(scope, comparison->op, operand->field, type_oid, value);
+		return compare_padded(scope, comparison->op, operand, type_oid, value);
 	if (comparison->op >= PREDICATE_LIKE)
 		return match_pattern(scope, comparison, operand, value);
 	if (operand->form == STORED_LABEL && is_inequality(comparison->op))
@@ -206,7 +205,7 @@ comparison_push(const PushScope *scope, const Comparison *comparison, Predicate 
 	Operand		operand;
 	NullableDatum literal;
 
-	if (!match_column(scope, comparison, &operand) ||
+	if (!column_operand_match(scope->relation, scope->varno, comparison->operand, &operand) ||
 		!is_comparable(scope, comparison, &operand, type_oid))
 	{
 		PushResult	status = time_range_push(scope, comparison, result);
@@ -361,13 +360,18 @@ push_elements(const PushScope *scope, const Comparison *comparison, bool is_any,
 	Operand		operand;
 
 	if (is_list &&
-		match_column(scope, comparison, &operand) &&
-		operand.form != STORED_PADDED &&
+		column_operand_match(scope->relation, scope->varno, comparison->operand, &operand) &&
 		is_comparable(scope, comparison, &operand, elements->type_oid))
 	{
-		*result = compare_list(scope, is_any ? PREDICATE_IN : PREDICATE_NOT_IN, operand.field,
-							   elements);
-		return *result != NULL ? PUSH_DONE : PUSH_NO;
+		Assert(is_any || operand.form != STORED_PADDED);
+		if (operand.form == STORED_PADDED)
+			*result = padded_list(scope, &operand, elements->type_oid, elements->values,
+								  elements->count);
+		else
+			*result = compare_list(scope, is_any ? PREDICATE_IN : PREDICATE_NOT_IN, operand.field,
+								   elements);
+		if (*result != NULL)
+			return PUSH_DONE;
 	}
 	if (elements->count <= MAX_SEPARATE_ELEMENTS)
 		return push_separately(scope, comparison, is_any ? PREDICATE_OR : PREDICATE_AND, elements,

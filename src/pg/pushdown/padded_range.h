@@ -1,10 +1,19 @@
 /*
- * Widened conditions on char(n), whose stored values can have any number of trailing spaces.
+ * Conditions on char(n), whose stored values can have trailing spaces.
  */
 #ifndef LAKE_PADDED_RANGE_H
 #define LAKE_PADDED_RANGE_H
 
+#include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/push_scope.h"
+
+/*
+ * Returns the exact predicate, in scope->arena, for "operand IN (values)".  It lists each of the
+ * count strings, which are not null, with every padding that the column can hold.  Returns NULL if
+ * those would be too many.
+ */
+extern Predicate *padded_list(const PushScope *scope, const Operand *operand, Oid type_oid,
+							  const Datum *values, int count);
 
 /* Can a condition with this operator exclude any range of strings? */
 extern bool padded_range_supports(PredicateOp op);

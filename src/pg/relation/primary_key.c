@@ -164,14 +164,6 @@ primary_key_has_column(const LakeRelation *relation, const LakeColumn *column)
 	return found;
 }
 
-/* Earlier versions may be older than the key. */
-bool
-primary_key_is_canonical(const LakeRelation *relation, const LakeColumn *column)
-{
-	return !relation->in_history && primary_key_is_enforced(relation) &&
-		primary_key_has_column(relation, column);
-}
-
 static List *
 record_key_columns(const LakeRelation *relation)
 {

@@ -44,11 +44,6 @@ extern List *primary_key_declared_names(const LakeRelation *relation);
 extern bool primary_key_has_column(const LakeRelation *relation, const LakeColumn *column);
 
 /*
- * Must the column's stored values be spelled as we write them?  See text_form_require_canonical().
- */
-extern bool primary_key_is_canonical(const LakeRelation *relation, const LakeColumn *column);
-
-/*
  * Returns the key of a relation that has columns, or NULL if it has none.  The result is in
  * the current memory context, and borrows the relation.  Raises the errors above.
  */

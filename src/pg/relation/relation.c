@@ -480,7 +480,6 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 	relation->schema = version.schema;
 	relation->branch = relation->selector.kind == LAKE_SELECT_CURRENT ? "main" :
 		version.is_branch ? relation->selector.ref : NULL;
-	relation->in_history = how->any_version || relation->branch == NULL;
 	privilege_protect_errors(relation);
 	if (!how->without_columns)
 	{

@@ -48,7 +48,6 @@ struct LakeRelation
 	const LakeSnapshot *snapshot;	/* NULL for an empty table */
 	const LakeSchema *schema;	/* schema to read with */
 	const char *branch;			/* branch being read; NULL for a fixed version */
-	bool		in_history;		/* can rows of earlier versions be read? */
 	int			column_count;	/* equals relnatts */
 	LakeColumn *columns;		/* indexed by attnum - 1 */
 	/* identity of the lake table (see lake_table_key), and its options */

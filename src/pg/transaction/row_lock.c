@@ -22,9 +22,11 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "storage/proc.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
 #include "base/hash.h"
@@ -201,10 +203,33 @@ find_values(const Predicate *filter, const LakeField *field)
 	return term;
 }
 
+/*
+ * Returns a palloc'd copy of a list of char(n) values without the padded ones.  A lookup lists
+ * every padding, but we store none, and a lock for each would soon force the table lock.
+ */
+static const Predicate *
+without_padded(const Predicate *term)
+{
+	Predicate  *copy = palloc(sizeof *copy);
+
+	*copy = *term;
+	copy->values = palloc_array(LakeValue, term->value_count);
+	copy->value_count = 0;
+	for (int i = 0; i < term->value_count; i++)
+	{
+		LakeBytes	string = term->values[i].bytes;
+
+		if (string.len == 0 || string.data[string.len - 1] != ' ')
+			copy->values[copy->value_count++] = term->values[i];
+	}
+	return copy;
+}
+
 /* Returns the keys that a filter spells out, or NULL if it does not or they are too many. */
 static UniqueKeys *
-named_keys(KeyFields key, const Predicate *filter)
+named_keys(const PrimaryKey *primary_key, const Predicate *filter)
 {
+	KeyFields	key = primary_key->key;
 	const Predicate **terms = palloc(key.count * sizeof *terms);
 	LakeValue  *values = palloc_array(LakeValue, key.count);
 	UniqueKeys *keys;
@@ -212,8 +237,15 @@ named_keys(KeyFields key, const Predicate *filter)
 
 	for (int i = 0; i < key.count; i++)
 	{
+		AttrNumber	attnum = list_nth_int(primary_key->attnums, i);
+
 		terms[i] = find_values(filter, key.fields[i]);
-		if (terms[i] == NULL || (count *= terms[i]->value_count) > KEY_LOCK_LIMIT)
+		if (terms[i] == NULL)
+			return NULL;
+		if (getBaseType(primary_key->relation->columns[attnum - 1].type_oid) == BPCHAROID)
+			terms[i] = without_padded(terms[i]);
+		count *= terms[i]->value_count;
+		if (count > KEY_LOCK_LIMIT)
 			return NULL;
 	}
 	keys = unique_keys_create(lake_current_arena(), key);
@@ -234,7 +266,7 @@ named_keys(KeyFields key, const Predicate *filter)
 const Predicate *
 row_lock_named_keys(const LakeRelation *relation, const Predicate *filter)
 {
-	UniqueKeys *keys = filter == NULL ? NULL : named_keys(primary_key_of(relation)->key, filter);
+	UniqueKeys *keys = filter == NULL ? NULL : named_keys(primary_key_of(relation), filter);
 
 	return keys == NULL ? NULL : unique_keys_filter(keys, lake_current_arena());
 }
@@ -279,7 +311,7 @@ held_modes(const LakeRelation *relation)
 bool
 row_lock_matching(const LakeRelation *relation, const Predicate **filter, RowLockMode mode)
 {
-	KeyFields	key = primary_key_of(relation)->key;
+	const PrimaryKey *key = primary_key_of(relation);
 	bool		by_key = *filter != NULL && conflicts_by_row(relation);
 	UniqueKeys *keys = by_key ? named_keys(key, *filter) : NULL;
 	bool		searches = by_key && keys == NULL;
@@ -288,7 +320,7 @@ row_lock_matching(const LakeRelation *relation, const Predicate **filter, RowLoc
 
 	cache_access_finish(relation->store);
 	if (searches)
-		keys = matching_keys(relation, key, *filter);
+		keys = matching_keys(relation, key->key, *filter);
 	if (lock_keys_or_table(relation, keys, mode) && searches)
 		*filter = unique_keys_filter(keys, lake_current_arena());
 	return key_lock_room() != room || held_modes(relation) != modes;

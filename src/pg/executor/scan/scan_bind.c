@@ -375,8 +375,13 @@ converter(LakeScan *scan, const LakeColumn *column)
 										 column->type_oid, column->typmod,
 										 column->name);
 
-		if (text_form_has_spellings(column->field->type, column->type_oid) &&
-			primary_key_is_canonical(relation, column))
+		/*
+		 * Require a key to be spelled as we write it.  Earlier versions are
+		 * exempt, since they may be older than the key.
+		 */
+		if (relation->branch != NULL && scan->changes == NULL &&
+			text_form_has_spellings(column->field->type, column->type_oid) &&
+			primary_key_is_enforced(relation) && primary_key_has_column(relation, column))
 			text_form_require_canonical(*entry);
 	}
 	if (strings_equal(scan->node->ss.ps.state->es_sourceText, VALIDATION_QUERY_TEXT))
