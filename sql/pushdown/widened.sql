@@ -187,6 +187,26 @@ SELECT c FROM padded WHERE c = 'a';
 DELETE FROM padded WHERE c = 'a';
 SELECT count(*) FROM as_text;
 
+-- ---- values that are known only at run time ----
+
+-- If they allow no exact translation, the condition is widened.
+CREATE TABLE daily USING iceberg WITH (partition_by = 'year(at)') AS
+  SELECT timestamptz '2021-01-01 12:00' + g * interval '1 day' AS at FROM generate_series(0, 1400) g;
+SET plan_cache_mode = force_generic_plan;
+PREPARE on_days(date[]) AS SELECT count(*) FROM daily WHERE at::date = ANY ($1);
+SELECT days, answer(q, ''), properties(q, '{Files Skipped By Partition}', 'ANALYZE')
+FROM unnest('{100, 101}'::int[]) days,
+  format('EXECUTE on_days(%L)', ARRAY(SELECT date '2022-02-01' + 2 * g FROM generate_series(1, days) g)) q;
+PREPARE by_code(bpchar) AS SELECT count(*) FROM roomy WHERE c = $1;
+SELECT answer(q, ''), properties(q, '{Pushed Filter,Widened Filter}', 'ANALYZE') FROM concat($$EXECUTE by_code('a')$$) q;
+RESET plan_cache_mode;
+
+-- The searches of the rescan cache can alternate between both translations.
+CREATE FOREIGN TABLE roomy_rows (id int, c char(66)) SERVER widened OPTIONS ("table" 'stored');
+SELECT answer(q, ''), properties(q, '{Rescan Cache Rows}', 'ANALYZE')
+FROM concat($$SELECT sum((SELECT count(*) FROM roomy_rows WHERE c = (ARRAY['ab', 'a', 'b'])[1 + g % 3]::bpchar LIMIT g))
+  FROM generate_series(1, 99) g$$) q;
+
 -- ---- enums ----
 
 DROP FOREIGN TABLE lake;

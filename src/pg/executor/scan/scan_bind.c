@@ -15,7 +15,7 @@
  * 3. A rescan repeats each step only if its inputs have changed.
  *
  * 4. The executor does not recheck a pushed-down qual.  One that can no longer be
- * translated exactly is therefore evaluated here, row by row.
+ * translated exactly is therefore evaluated here, row by row.  The predicate gets its widened form.
  *
  * 5. A widened qual is also a plan qual.  So whatever takes a match for granted, such as a DELETE
  * of whole files or a top-N threshold, is already ruled out or waits for that qual.
@@ -263,14 +263,20 @@ translate_runtime_quals(LakeScan *scan, bool wants_lists, Predicate **predicates
 	return count;
 }
 
+/* Does the predicate leave out a qual, because the rescan cache needs the rows for all values? */
+static bool
+is_omitted(const LakeScan *scan, const ScanQual *qual)
+{
+	return scan->omits_varying && qual->is_varying;
+}
+
 /*
- * Translates the widened quals, or the others, and returns the number of predicates.  An exact qual
- * falls back to row-by-row evaluation if a value fails or cannot be converted exactly, or if a
- * column's type has changed since planning.  An omitted qual counts as such, so that its columns
- * are read.
+ * Translates the exact quals, and returns the number of predicates.  A qual falls back to
+ * row-by-row evaluation if a value fails or has no exact translation, or if a column's type has
+ * changed since planning.  An omitted qual counts as such, so that its columns are read.
  */
 static int
-translate_plan_quals(LakeScan *scan, bool wants_widened, Predicate **predicates)
+translate_exact_quals(LakeScan *scan, Predicate **predicates)
 {
 	LakeArena  *arena = lake_arena_of(scan->binding.context);
 	int			count = 0;
@@ -279,17 +285,39 @@ translate_plan_quals(LakeScan *scan, bool wants_widened, Predicate **predicates)
 	{
 		PushResult	result = PUSH_NO;
 
-		if (qual->is_widened != wants_widened)
+		if (qual->is_widened)
 			continue;
-		if (!scan->omits_varying || !qual->is_varying)
-			result = translate_qual(scan, arena, qual->clause, wants_widened, &predicates[count]);
+		if (!is_omitted(scan, qual))
+			result = translate_qual(scan, arena, qual->clause, false, &predicates[count]);
 		qual->is_local = false;
 		if (result == PUSH_DONE)
 			count++;
 		else if (result == PUSH_LATER && scan->explain_only)
 			scan->binding.has_unknown = true;
-		else if (!qual->is_widened)
+		else
 			make_local(scan, qual);
+	}
+	return count;
+}
+
+/* Widens the quals that are evaluated row by row, and returns the number of predicates. */
+static int
+translate_widened_quals(LakeScan *scan, Predicate **predicates)
+{
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
+	int			count = 0;
+
+	for (ScanQual *qual = scan->quals; qual < scan->quals + scan->qual_count; qual++)
+	{
+		PushResult	result;
+
+		if (!(qual->is_widened || qual->is_local) || is_omitted(scan, qual))
+			continue;
+		result = translate_qual(scan, arena, qual->clause, true, &predicates[count]);
+		if (result == PUSH_DONE)
+			count++;
+		else if (result == PUSH_LATER && scan->explain_only)
+			scan->binding.has_unknown = true;
 	}
 	return count;
 }
@@ -308,7 +336,7 @@ bind_quals(LakeScan *scan)
 	binding->has_local = false;
 	children = lake_alloc_array(arena, scan->qual_count + list_length(scan->runtime_quals) + 2,
 								sizeof *children);
-	count = translate_plan_quals(scan, false, children);
+	count = translate_exact_quals(scan, children);
 
 	/* A parameterized scan would process the long lists again for each row. */
 	if (scan->key_filter != NULL && !scan->read_recorded)
@@ -319,7 +347,7 @@ bind_quals(LakeScan *scan)
 	count += translate_runtime_quals(scan, true, children + count);
 	binding->predicate = binding->exact = conjunction(arena, children, count);
 
-	added = translate_plan_quals(scan, true, children + count);
+	added = translate_widened_quals(scan, children + count);
 	binding->widened = added == 0 ? NULL : conjunction(arena, children + count, added);
 	count += added;
 	if (added > 0)
@@ -484,6 +512,18 @@ scan_rebind_columns(LakeScan *scan)
 	MemoryContextSwitchTo(caller);
 }
 
+/* Returns a qual's predicate, or NULL if it has none that tests only the fields, if given. */
+static Predicate *
+translate_for_fields(LakeScan *scan, LakeArena *arena, const ScanQual *qual, bool may_widen,
+					 const LakeSchema *fields)
+{
+	Predicate  *predicate;
+
+	if (translate_qual(scan, arena, qual->clause, may_widen, &predicate) != PUSH_DONE)
+		return NULL;
+	return fields == NULL || tests_only(predicate, fields) ? predicate : NULL;
+}
+
 const Predicate *
 scan_translate_quals(LakeScan *scan, MemoryContext context, bool varying,
 					 const LakeSchema *fields)
@@ -499,15 +539,18 @@ scan_translate_quals(LakeScan *scan, MemoryContext context, bool varying,
 
 		if (qual->is_varying != varying)
 			continue;
-		if (translate_qual(scan, arena, qual->clause, qual->is_widened,
-						   &children[count]) == PUSH_DONE &&
-			(fields == NULL || tests_only(children[count], fields)))
-			count++;
-		else if (fields != NULL && !qual->is_local && !qual->is_widened)
+		children[count] = translate_for_fields(scan, arena, qual, qual->is_widened, fields);
+		if (children[count] == NULL && !qual->is_widened)
 		{
-			make_local(scan, qual);
-			scan_rebind_columns(scan);
+			if (fields != NULL && !qual->is_local)
+			{
+				make_local(scan, qual);
+				scan_rebind_columns(scan);
+			}
+			children[count] = translate_for_fields(scan, arena, qual, true, fields);
 		}
+		if (children[count] != NULL)
+			count++;
 	}
 	MemoryContextSwitchTo(caller);
 	return conjunction(arena, children, count);
@@ -744,6 +787,7 @@ static const Predicate *
 startup_filter(LakeScan *scan, bool *is_complete)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	LakeArena  *arena = lake_current_arena();
 	List	   *clauses = plan->fdw_exprs;
 	Predicate **terms = palloc((list_length(clauses) + 1) * sizeof *terms);
 	int			count = 0;
@@ -756,16 +800,22 @@ startup_filter(LakeScan *scan, bool *is_complete)
 			lfirst(cell);
 		bool		is_widened = plan_private_is_widened(plan, foreach_current_index(cell));
 		Bitmapset  *parameters = NULL;
+		bool		is_known;
 
 		(void) scan_collect_parameters((Node *) clause, &parameters);
-		if (bms_is_subset(parameters, awaited_parameters(scan)) &&
-			translate_qual(scan, lake_current_arena(), clause, is_widened,
-						   &terms[count]) == PUSH_DONE)
+		is_known = bms_is_subset(parameters, awaited_parameters(scan));
+		if (is_known && !is_widened &&
+			translate_qual(scan, arena, clause, false, &terms[count]) == PUSH_DONE)
+		{
 			count++;
-		else if (!is_widened)
+			continue;
+		}
+		if (!is_widened)
 			*is_complete = false;
+		if (is_known && translate_qual(scan, arena, clause, true, &terms[count]) == PUSH_DONE)
+			count++;
 	}
-	return conjunction(lake_current_arena(), terms, count);
+	return conjunction(arena, terms, count);
 }
 
 bool

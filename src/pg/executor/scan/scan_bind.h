@@ -63,10 +63,10 @@ extern void scan_rebind_columns(LakeScan *scan);
 /*
  * Returns a normalized predicate in context for the current values of the quals
  * whose is_varying equals "varying", or NULL if it accepts all rows.  Quals
- * that cannot be translated are omitted.
+ * that cannot be translated exactly are widened, or else omitted.
  *
  * If fields is not NULL, the predicate tests only its fields, and the scan
- * evaluates omitted quals row by row for as long as it stays bound.
+ * evaluates such quals row by row for as long as it stays bound.
  */
 extern const Predicate *scan_translate_quals(LakeScan *scan, MemoryContext context,
 											 bool varying, const LakeSchema *fields);
