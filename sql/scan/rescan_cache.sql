@@ -102,6 +102,14 @@ SELECT rest, c.* FROM unnest(ARRAY[
   'm = g % 3 AND length(s) > 4 + g % 2 ORDER BY id LIMIT 3 OFFSET g * 0',
   'm = g % 3 ORDER BY id LIMIT CASE WHEN g <> 50 THEN 1 END',
   $$m = g % 3 AND s COLLATE "C" > CASE WHEN g = 50 THEN 'key 3' ELSE '' END ORDER BY id LIMIT 1 OFFSET g * 0$$]) rest, compare_first(rest) c;
+-- A limit that is too high for a threshold needs one pass.  With two, a row is counted as removed only once.
+CREATE FUNCTION first_rows(rest text) RETURNS text LANGUAGE sql AS $$
+  SELECT string_agg(btrim(line), ', ')
+  FROM public.explain_lines(format('SELECT * FROM generate_series(1, 1) g,
+    LATERAL (SELECT id FROM series WHERE id > g AND length(s) > 6 %s OFFSET g * 0) t', rest), 'ANALYZE') line
+  WHERE line ~ 'Rows Removed by Filter|Row Groups'
+$$;
+SELECT rest, first_rows(rest) FROM unnest('{ORDER BY m, ORDER BY m LIMIT 100000, ORDER BY m LIMIT 5000}'::text[]) rest;
 -- Pushed-down aggregates and members of structs
 SELECT sum((SELECT max(id) + count(*) + g FROM facts LIMIT g)) AS lake,
   sum((SELECT max(id) + count(*) + g FROM heap)) AS heap FROM generate_series(1, 99) g;

@@ -473,8 +473,8 @@ next_row(LakeScan *scan)
 	}
 }
 
-/* Discards the remaining rows to find the final threshold, and returns to the first row. */
-static pg_noinline void
+/* Discards the remaining rows to find the final threshold, and returns to the start. */
+static void
 look_ahead(LakeScan *scan)
 {
 	do
@@ -489,6 +489,20 @@ look_ahead(LakeScan *scan)
 	rewind_splits(scan);
 	if (scan->binding.cached != NULL)
 		scan_cache_repeat_search(scan);
+}
+
+/* Implements next_row() below a Sort.  EXPLAIN counts the removed rows of the last pass only. */
+static pg_noinline void
+next_row_for_sort(LakeScan *scan)
+{
+	PlanState  *node = &scan->node->ss.ps;
+	double		removed = node->instrument != NULL ? node->instrument->nfiltered1 : 0;
+
+	if (!next_row(scan) || !scan_top_n_must_look_ahead(scan))
+		return;
+	look_ahead(scan);
+	if (node->instrument != NULL)
+		node->instrument->nfiltered1 = removed;
 	(void) next_row(scan);
 }
 
@@ -608,8 +622,10 @@ lakeIterateForeignScan(ForeignScanState *node)
 		pending_scan_check(scan);
 	if (unlikely(scan->returns_aggregates))
 		return return_aggregates(scan, slot);
-	if (next_row(scan) && unlikely(scan->top_n != NULL) && scan_top_n_must_look_ahead(scan))
-		look_ahead(scan);
+	if (unlikely(scan->top_n != NULL))
+		next_row_for_sort(scan);
+	else
+		(void) next_row(scan);
 	return slot;
 }
 

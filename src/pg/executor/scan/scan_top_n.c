@@ -61,6 +61,17 @@ wanted_rows(const ScanTopN *top)
 	return rows > 0 && rows <= TOP_N_MAX_LIMIT ? rows : 0;
 }
 
+/*
+ * Makes the threshold final if every row qualifies.  There is nothing to look ahead for, so one
+ * pass reads the files in the table's order.
+ */
+static void
+finish_if_unlimited(ScanTopN *top)
+{
+	if (top->keeps_order && top_n_limit(top->read.threshold) == 0)
+		top_n_finish(top->read.threshold);
+}
+
 void
 scan_top_n_create_threshold(LakeScan *scan)
 {
@@ -87,6 +98,7 @@ scan_top_n_create_threshold(LakeScan *scan)
 									   top->sort != NULL);
 	top->read.use = top->sort == NULL ? TOP_N_AGGREGATE :
 		scan->binding.filters != NIL || top->cutoff != NULL ? TOP_N_FILTER : TOP_N_UPDATE;
+	finish_if_unlimited(top);
 }
 
 /*
@@ -162,7 +174,10 @@ scan_top_n_refresh(LakeScan *scan)
 	if (top == NULL || !top->is_stale)
 		return;
 	if (top->read.threshold != NULL)
+	{
 		top_n_reset(top->read.threshold, wanted_rows(top));
+		finish_if_unlimited(top);
+	}
 	top->is_stale = false;
 }
 
