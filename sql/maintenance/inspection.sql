@@ -153,6 +153,10 @@ COPY (SELECT jsonb_set(j, '{properties}', '{"a": "1", "n": 2}') FROM metadata
 CREATE FOREIGN TABLE properties (id bigint) SERVER lake OPTIONS (metadata_location :'properties');
 SELECT * FROM lake.properties('properties');
 SELECT count(*) FROM properties;
+CREATE FOREIGN TABLE keyed_properties (id bigint NOT NULL) SERVER lake
+  OPTIONS (metadata_location :'properties', primary_key 'id');
+SELECT id FROM keyed_properties WHERE id = 1;
+DROP FOREIGN TABLE keyed_properties;
 COPY (SELECT jsonb_set(j, '{properties}', '{"a": "1", "c": null}') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO :'properties';
 \! sed -i "s/\"c\"/\"a\\\\u0000b\"/" "$LAKE_WORK/properties.metadata.json"

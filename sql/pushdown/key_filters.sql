@@ -77,6 +77,8 @@ INSERT INTO by_uuid SELECT * FROM even WHERE n = 10;
 CREATE FUNCTION is_cheap(relation text, qual text) RETURNS boolean LANGUAGE sql
   RETURN substring(properties(format('SELECT * FROM %s WHERE %s', relation, qual), '{Total Cost}', 'COSTS') FROM '\d+')::int < 175;
 SELECT q, is_cheap('by_int', q) FROM unnest(ARRAY['i = 5', '5 = i', 'i IN (5, 6)', 'i IN (5, 6, 7, 8, 9)', 'i <> 5', 'd = 5']) q;
+SELECT load('unfiltered', 'i', ', "write.parquet.bloom-filter-enabled.column.i" = false');
+SELECT filtered('unfiltered'), is_cheap('unfiltered', 'i = 5');
 \echo == cached filters exclude files without reading them
 SELECT properties('SELECT * FROM by_int WHERE i = 5', '{Row Groups Skipped By Bloom,Bytes Read}', 'ANALYZE');
 

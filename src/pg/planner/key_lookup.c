@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "optimizer/optimizer.h"
-#include "utils/array.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
@@ -17,9 +16,11 @@
 #include "pg/pushdown/column_operand.h"
 #include "pg/relation/write_keys.h"
 #include "pg/util/compat.h"
-
-/* The length to assume for an array that is not known yet, as in estimate_array_length() */
-#define UNKNOWN_ARRAY_LENGTH 10
+#include "pg/util/compat_planner.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/changes.h"
+#include "table/format.h"
 
 /* A qual that compares a column for equality with one or more values */
 typedef struct Equality
@@ -29,22 +30,10 @@ typedef struct Equality
 	double		values;
 } Equality;
 
-static double
-array_length(const Node *array)
-{
-	const ArrayType *known;
-
-	if (IsA(array, ArrayExpr))
-		return list_length(((const ArrayExpr *) array)->elements);
-	if (!IsA(array, Const) || ((const Const *) array)->constisnull)
-		return UNKNOWN_ARRAY_LENGTH;
-	known = DatumGetArrayTypeP(((const Const *) array)->constvalue);
-	return ArrayGetNItems(ARR_NDIM(known), ARR_DIMS(known));
-}
-
 /* Returns a palloc'd description of a qual, or NULL if it is no equality. */
 static Equality *
-match_equality(const RelOptInfo *baserel, const LakePlan *plan, RestrictInfo *qual)
+match_equality(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *plan,
+			   RestrictInfo *qual)
 {
 	const OpExpr *single = (const OpExpr *) qual->clause;
 	const ScalarArrayOpExpr *any = (const ScalarArrayOpExpr *) qual->clause;
@@ -64,10 +53,54 @@ match_equality(const RelOptInfo *baserel, const LakePlan *plan, RestrictInfo *qu
 		equality = palloc(sizeof *equality);
 		equality->qual = qual;
 		equality->field_id = operand.field->id;
-		equality->values = IsA(single, OpExpr) ? 1 : array_length(lsecond(args));
+		equality->values = IsA(single, OpExpr) ? 1 : compat_array_length(root, lsecond(args));
 		return equality;
 	}
 	return NULL;
+}
+
+/* The arguments and the result of table_property() */
+typedef struct PropertyCall
+{
+	const LakeTable *table;
+	const char *key;
+	const char *value;
+} PropertyCall;
+
+static void
+call_table_property(void *arg)
+{
+	PropertyCall *call = arg;
+
+	call->value = table_property(lake_current_arena(), call->table, call->key);
+}
+
+static bool
+is_corruption(int sqlstate)
+{
+	return sqlstate == ERRCODE_DATA_CORRUPTED;
+}
+
+/*
+ * Do the table's properties allow Bloom filters for a top-level field?  A query must not fail
+ * because they are malformed, or because we cannot write the table, as TableFormat.write_options
+ * would.
+ */
+static bool
+allows_filters(const LakeTable *table, int32 field_id)
+{
+	for (int i = 0; i < table->schema->field_count; i++)
+	{
+		const LakeField *field = &table->schema->fields[i];
+		PropertyCall call = {table};
+
+		if (field->id != field_id)
+			continue;
+		call.key = psprintf(BLOOM_ENABLED_PROPERTY "%s", field->name);
+		(void) lake_try_in_place(call_table_property, &call, is_corruption);
+		return call.value == NULL || pg_strcasecmp(call.value, "true") == 0;
+	}
+	return false;
 }
 
 static const Equality *
@@ -96,7 +129,7 @@ estimate_files(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *pla
 		const Equality *equality = find_equality(equalities, field_id);
 		Selectivity share;
 
-		if (equality == NULL)
+		if (equality == NULL || !allows_filters(plan->relation->table, field_id))
 			continue;
 		if (list_length(key) == 1)
 			return equality->values;
@@ -116,7 +149,7 @@ key_lookup_fraction(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan
 		return 1;
 	foreach_ptr(RestrictInfo, qual, plan->pushed)
 	{
-		Equality   *equality = match_equality(baserel, plan, qual);
+		Equality   *equality = match_equality(root, baserel, plan, qual);
 
 		if (equality != NULL)
 			equalities = lappend(equalities, equality);
@@ -142,7 +175,8 @@ key_lookup_columns(const LakePlan *plan)
 		{
 			const LakeColumn *column = &relation->columns[i];
 
-			if (column->field != NULL && column->field->id == linitial_int(key))
+			if (column->field != NULL && column->field->id == linitial_int(key) &&
+				allows_filters(relation->table, column->field->id))
 				attnums = lappend_int(attnums, column->attnum);
 		}
 	}

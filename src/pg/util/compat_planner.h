@@ -15,6 +15,14 @@
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/selfuncs.h"
+
+/* Estimates the number of elements of an array.  PostgreSQL 17 added the use of statistics. */
+#if PG_VERSION_NUM >= 170000
+#define compat_array_length(root, array) estimate_array_length(root, array)
+#else
+#define compat_array_length(root, array) estimate_array_length(array)
+#endif
 
 /* Arguments of foreign paths that were added in PostgreSQL 17 and 18, and that we do not use */
 #if PG_VERSION_NUM >= 170000
