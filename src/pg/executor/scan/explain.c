@@ -140,11 +140,12 @@ declared_schema(const LakeRelation *relation)
 static const char *
 filter_text(const LakeScan *scan, QualUse use, ExplainState *es)
 {
-	const Predicate *predicate = use == QUAL_WIDENED ? scan->binding.widened : scan->binding.exact;
+	const Predicate *predicate;
 
 	if (scan->version.relation == NULL || scan->binding.has_unknown ||
 		scan->value_params != NULL || scan->runtime_quals != NIL || scan->key_filter != NULL)
 		return deparsed_quals(scan, use, es);
+	predicate = scan->binding.is_bound ? scan_bound_terms(scan, use == QUAL_WIDENED) : NULL;
 	if (predicate == NULL)
 		return NULL;
 	return predicate_text(lake_arena_of(CurrentMemoryContext), predicate,

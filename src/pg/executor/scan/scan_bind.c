@@ -345,14 +345,11 @@ bind_quals(LakeScan *scan)
 		children[count++] = scan->restriction;
 
 	count += translate_runtime_quals(scan, true, children + count);
-	binding->predicate = binding->exact = conjunction(arena, children, count);
-
-	added = translate_widened_quals(scan, children + count);
-	binding->widened = added == 0 ? NULL : conjunction(arena, children + count, added);
-	count += added;
-	if (added > 0)
-		binding->predicate = conjunction(arena, children, count);
-	binding->row_predicate = binding->predicate;
+	binding->terms = children;
+	binding->exact_count = count;
+	binding->widened_count = translate_widened_quals(scan, children + count);
+	count += binding->widened_count;
+	binding->predicate = binding->row_predicate = conjunction(arena, children, count);
 
 	/*
 	 * The range of a join's keys only prunes.  The join has a better test for
@@ -361,6 +358,17 @@ bind_quals(LakeScan *scan)
 	added = translate_runtime_quals(scan, false, children + count);
 	if (added > 0)
 		binding->predicate = conjunction(arena, children, count + added);
+}
+
+const Predicate *
+scan_bound_terms(const LakeScan *scan, bool wants_widened)
+{
+	const ScanBinding *binding = &scan->binding;
+
+	if (wants_widened)
+		return conjunction(lake_current_arena(), binding->terms + binding->exact_count,
+						   binding->widened_count);
+	return conjunction(lake_current_arena(), binding->terms, binding->exact_count);
 }
 
 /* Returns the attributes needed by the plan and by any fallback quals. */

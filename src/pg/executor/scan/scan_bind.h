@@ -55,6 +55,12 @@ extern void scan_selector(LakeScan *scan, LakeSelector *selector);
 extern void scan_bind(LakeScan *scan);
 
 /*
+ * Returns the widened part of a bound scan's row predicate, or else the exact part, for EXPLAIN.
+ * The result is in the current memory context, and is NULL if it accepts all rows.
+ */
+extern const Predicate *scan_bound_terms(const LakeScan *scan, bool wants_widened);
+
+/*
  * Sets up the columns and filters of a bound scan again, after a change of
  * ScanQual.is_local.  Sets scan->binding.reader to NULL.
  */

@@ -106,8 +106,9 @@ typedef struct ScanBinding
 	bool		has_local;		/* some ScanQual has is_local set */
 	const Predicate *predicate; /* normalized; NULL accepts all rows */
 	const Predicate *row_predicate; /* the part that rows are tested against */
-	const Predicate *exact;		/* that part without the widened quals */
-	const Predicate *widened;	/* the rest of it */
+	Predicate **terms;			/* of that part: first exact, then widened */
+	int			exact_count;
+	int			widened_count;
 	const ScanPlan *plan;		/* committed files to read, or NULL */
 	struct PendingScan *pending;	/* see pending_scan_bind() */
 	TaskReader *reader;			/* created on first use */
