@@ -72,13 +72,13 @@
 #define UNKNOWN_ROWS 1000.0
 
 const Predicate *
-cost_known_predicate(PushScope *scope, const List *quals,
+cost_known_predicate(const PushScope *scope, const List *quals,
 					 void (*prepare) (void *arg, const RestrictInfo *qual))
 {
 	Predicate **children;
 	int			count = 0;
 
-	scope->may_widen = true;
+	Assert(scope->may_widen);
 	children = palloc(sizeof *children * (list_length(quals) + 1));
 	foreach_ptr(RestrictInfo, info, quals)
 	{
@@ -149,6 +149,7 @@ estimate_files(LakePlan *plan, Index varno)
 		.relation = plan->relation,
 		.varno = varno,
 		.value = estimate_value,
+		.may_widen = true,
 	};
 	List	   *quals = list_concat_copy(plan->pushed, plan->widened);
 	const ScanPlan *files;
@@ -180,6 +181,7 @@ estimate_changes(LakePlan *plan, Index varno)
 		.relation = relation,
 		.varno = varno,
 		.value = pushdown_constant,
+		.may_widen = true,
 	};
 	const ChangePlan *changes;
 

@@ -49,9 +49,10 @@ extern void cost_param_scan(PlannerInfo *root, const RelOptInfo *baserel,
 /*
  * Returns the conjunction of the quals (RestrictInfos) whose values scope can
  * supply, allocated in its arena, or NULL if there are none.  If prepare is
- * not NULL, it is called with scope->value_arg before each qual.
+ * not NULL, it is called with scope->value_arg before each qual.  The scope must
+ * allow widening.
  */
-extern const Predicate *cost_known_predicate(PushScope *scope,
+extern const Predicate *cost_known_predicate(const PushScope *scope,
 											 const List *quals,
 											 void (*prepare) (void *arg,
 															  const RestrictInfo *qual));

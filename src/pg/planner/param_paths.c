@@ -232,6 +232,7 @@ estimate_files(ClauseColumn *column, ParamScan *scan)
 		.varno = column->baserel->relid,
 		.value = typical_value,
 		.value_arg = column,
+		.may_widen = true,
 	};
 	List	   *quals = list_concat(list_concat_copy(plan->pushed, plan->widened), scan->pushed);
 	PruneCall	call = {plan->relation};
