@@ -18,9 +18,7 @@
 #include "pg/vector/path/vector_path.h"
 #include "pg/vector/plan/prefetch_plan.h"
 #include "pg/vector/rewrite/decorrelate.h"
-
-/* A lookup keeps a copy of all levels below it, so deeper subqueries get none. */
-#define MAX_QUERY_LEVEL 32
+#include "pg/vector/rewrite/sublink.h"
 
 /* PlanCustomPath callback.  custom_private has the plan's items, of which the key is the first. */
 static Plan *
@@ -121,7 +119,7 @@ lookup_path_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte)
 	List	   *private;
 
 	if (rel->subroot == NULL || IS_DUMMY_REL(rel) || !vector_path_is_enabled(root) ||
-		root->query_level > MAX_QUERY_LEVEL || may_have_pushed_quals(rel, subquery) ||
+		root->query_level > MAX_SUBQUERY_DEPTH || may_have_pushed_quals(rel, subquery) ||
 		!query_is_correlated(subquery) || !rewrite_reads_lake((Node *) subquery))
 		return;
 	subquery = copy_used_columns(rel, subquery);

@@ -33,11 +33,10 @@
 #define MAX_COPIED_SUBQUERIES 6
 
 /*
- * The planner's work grows with the square of the joins in a level, and of the number of levels.
- * Subqueries beyond these limits are left alone.
+ * The most joins in one level.  Further subqueries are left alone, because the planner's work grows
+ * with the square of that number.
  */
 #define MAX_JOINS 32
-#define MAX_DEPTH 32
 
 typedef struct Rewrite
 {
@@ -552,7 +551,7 @@ rewrite_levels(Node *node, void *arg)
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, rewrite_levels, arg);
 	rewrite.depth = parent != NULL ? parent->depth + 1 : 0;
-	if (rewrite.depth >= MAX_DEPTH || query_is_correlated((Query *) node))
+	if (rewrite.depth >= MAX_SUBQUERY_DEPTH || query_is_correlated((Query *) node))
 		return false;
 	rewrite.is_read_to_end = parent == NULL ||
 		(parent->is_read_to_end && reads_all_rows(parent->level.query));
