@@ -399,7 +399,7 @@ clear_caches(ScanSource *self)
 	for (int i = 0; i < scan_desc(self)->natts; i++)
 	{
 		if (self->loaders[i] != NULL && self->loaders[i]->domain != NULL)
-			domain_test_rewind(self->loaders[i]->domain);
+			domain_batch_rewind(self->loaders[i]->domain);
 	}
 }
 

@@ -144,10 +144,10 @@ passes_domain(LakeScan *scan, WordLoader *loader, const WordColumn *values, uint
 	{
 		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(loader));
 
-		loader->domain = domain_test_create(&scan->node->ss, loader->attribute);
+		loader->domain = domain_batch_create(&scan->node->ss, loader->attribute);
 		MemoryContextSwitchTo(caller);
 	}
-	return domain_test_passes(loader->domain, values, count);
+	return domain_batch_passes(loader->domain, values, count);
 }
 
 WordColumn

@@ -8,14 +8,14 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/vector_type.h"
-#include "pg/vector/node/domain_test.h"
+#include "pg/vector/node/domain_batch.h"
 
 /* What it takes to load an attribute of the scan tuple */
 typedef struct WordLoader
 {
 	int			attribute;		/* its index */
 	VectorType *type;
-	DomainTest *domain;			/* created on first use */
+	DomainBatchCheck *domain;	/* created on first use */
 } WordLoader;
 
 /* Returns a palloc'd loader.  The current memory context must last as long as the scan. */

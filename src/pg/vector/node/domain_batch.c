@@ -2,7 +2,7 @@
  * Testing a batch of values against the constraints of a domain.
  *
  * PostgreSQL's evaluator takes several times as long to check a value as a scan takes to read it.
- * This test uses kernels and the cache of results instead.  It only accepts batches: finding the
+ * This check uses kernels and the cache of results instead.  It only accepts batches: finding the
  * value at fault, and raising its error, is left to the column's converter.
  */
 #include "postgres.h"
@@ -13,28 +13,28 @@
 #include "pg/util/compat.h"
 #include "pg/vector/expr/batch_attempt.h"
 #include "pg/vector/expr/vector_expr.h"
-#include "pg/vector/node/domain_test.h"
+#include "pg/vector/node/domain_batch.h"
 
-struct DomainTest
+struct DomainBatchCheck
 {
 	ColumnSource input;			/* its only column has the values */
 	ExprScope  *scope;
 	List	   *conditions;		/* VectorExprs */
 };
 
-DomainTest *
-domain_test_create(ScanState *node, int attribute)
+DomainBatchCheck *
+domain_batch_create(ScanState *node, int attribute)
 {
 	Form_pg_attribute form = TupleDescAttr(node->ss_ScanTupleSlot->tts_tupleDescriptor, attribute);
 	Var		   *value = makeVar(INDEX_VAR, attribute + 1, form->atttypid, form->atttypmod,
 								form->attcollation, 0);
-	DomainTest *test = palloc0(sizeof *test);
+	DomainBatchCheck *check = palloc0(sizeof *check);
 
-	column_source_init(&test->input, NULL);
-	test->scope = expr_scope_create(node, attribute);
-	test->conditions = vector_expr_compile_list(test->scope,
-												domain_check_conditions((Expr *) value));
-	return test;
+	column_source_init(&check->input, NULL);
+	check->scope = expr_scope_create(node, attribute);
+	check->conditions = vector_expr_compile_list(check->scope,
+												 domain_check_conditions((Expr *) value));
+	return check;
 }
 
 /* As in any CHECK constraint, a null result is no violation. */
@@ -55,16 +55,16 @@ has_false(const WordColumn *results, uint32 count)
 }
 
 bool
-domain_test_passes(DomainTest *test, const WordColumn *values, uint32 count)
+domain_batch_passes(DomainBatchCheck *check, const WordColumn *values, uint32 count)
 {
 	BatchAttempt attempt = batch_attempt_begin(false, true);
 
 	/* The constraints call only built-in, immutable functions. */
 	attempt.holds_only_memory = true;
-	test->input.columns = values;
-	foreach_ptr(VectorExpr, condition, test->conditions)
+	check->input.columns = values;
+	foreach_ptr(VectorExpr, condition, check->conditions)
 	{
-		WordColumn	results = condition->eval(condition, &test->input.source, word_all_rows(),
+		WordColumn	results = condition->eval(condition, &check->input.source, word_all_rows(),
 											  count, &attempt);
 
 		if (attempt.is_abandoned || has_false(&results, count))
@@ -74,7 +74,7 @@ domain_test_passes(DomainTest *test, const WordColumn *values, uint32 count)
 }
 
 void
-domain_test_rewind(DomainTest *test)
+domain_batch_rewind(DomainBatchCheck *check)
 {
-	expr_scope_rewind(test->scope);
+	expr_scope_rewind(check->scope);
 }
