@@ -25,47 +25,32 @@
 #include "utils/timestamp.h"
 #include "utils/typcache.h"
 
-#include "base/bits.h"
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/time_range.h"
+#include "pg/pushdown/time_set.h"
 #include "pg/pushdown/time_step.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
-#include "runtime/array.h"
 
 /* The days since 2000 that are searched.  All are finite, and no step overflows for them. */
 #define FIRST_DAY	INT64CONST(-2000000)
 #define LAST_DAY	(INFINITY_DAY - DAYS_1970_TO_2000 - 100)
 
-/* The limit of each field of a duration.  Three such fields take FIRST_DAY to no error. */
+/*
+ * The most days in each of a duration's three fields.  Even if all are that long, subtracting the
+ * duration from FIRST_DAY leaves a valid timestamp.
+ */
 #define MAX_SHIFT_DAYS	100000
-
-/* More than the difference between any two UTC offsets of a time zone */
-#define MAX_CLOCK_CHANGE	(15 * USECS_PER_DAY)
 
 /* More than the distance of two times whose order changes when months are added */
 #define MONTH_DISORDER		(4 * USECS_PER_DAY)
 
-#define MAX_STEPS	6
-
-/* Dates or timestamps, as the integers that PostgreSQL uses for them */
-typedef LAKE_ARRAY(int64) Points;
-
-/*
- * A union of ranges.  Membership changes at each of the points, which are in order.  So the
- * symmetric difference of two sets has the points of both.
- */
-typedef struct TimeSet
-{
-	bool		has_past;		/* are the values before the first point members? */
-	Points		points;
-} TimeSet;
-
 /* The test "step(input) >= value", with the comparison reversed if the step is falling */
 typedef struct Search
 {
-	TimeStep   *step;			/* its function is invalid for the input itself */
+	TimeStep   *step;			/* its function is invalid for the input
+								 * itself */
 	FmgrInfo	function;
 	Datum		arguments[MAX_STEP_ARGUMENTS];
 	FmgrInfo	compare;		/* B-tree comparison of the result with value */
@@ -95,122 +80,6 @@ static int64
 time_from_datum(Oid type_oid, Datum datum)
 {
 	return type_oid == DATEOID ? DatumGetDateADT(datum) : DatumGetTimestamp(datum);
-}
-
-/* ---- sets ---- */
-
-static TimeSet
-make_set(bool has_past)
-{
-	return (TimeSet) {has_past, {.arena = lake_current_arena()}};
-}
-
-/* Reverses the membership of all values from a point on. */
-static void
-toggle_from(TimeSet *set, int64 point)
-{
-	Points	   *points = &set->points;
-	size_t		index = 0;
-
-	while (index < points->count && points->items[index] < point)
-		index++;
-	if (index < points->count && points->items[index] == point)
-	{
-		points->count--;
-		memmove(&points->items[index], &points->items[index + 1],
-				(points->count - index) * sizeof point);
-		return;
-	}
-	lake_array_append(points, point);
-	memmove(&points->items[index + 1], &points->items[index],
-			(points->count - 1 - index) * sizeof point);
-	points->items[index] = point;
-}
-
-/* Does the range before the point with this index belong to the set? */
-static bool
-has_range(const TimeSet *set, size_t index)
-{
-	return set->has_past != (index % 2 == 1);
-}
-
-/* ---- time zones ---- */
-
-/* A change of a zone's offset from UTC, in microseconds */
-typedef struct Transition
-{
-	TimestampTz time;
-	int64		before;
-	int64		after;
-} Transition;
-
-/* Finds the first change after transition->time.  Returns false if there is none up to limit. */
-static bool
-next_transition(const pg_tz *zone, TimestampTz limit, Transition *transition)
-{
-	pg_time_t	seconds = bits_floor_div(transition->time + USECS_1970_TO_2000, USECS_PER_SEC);
-	pg_time_t	boundary;
-	long		offsets[2];
-	int			is_dst[2];
-	int			found = pg_next_dst_boundary(&seconds, &offsets[0], &is_dst[0], &boundary,
-											 &offsets[1], &is_dst[1], zone);
-
-	if (found < 0 || (found > 0 && boundary <= seconds))
-		elog(ERROR, "could not find the next time zone transition");
-	if (found == 0 || boundary > (limit + USECS_1970_TO_2000) / USECS_PER_SEC)
-		return false;
-	transition->time = boundary * USECS_PER_SEC - USECS_1970_TO_2000;
-	transition->before = offsets[0] * USECS_PER_SEC;
-	transition->after = offsets[1] * USECS_PER_SEC;
-	return true;
-}
-
-/* Returns the difference between the greatest and the least offset of a zone in a period. */
-static int64
-offset_spread(const pg_tz *zone, TimestampTz start, TimestampTz end)
-{
-	Transition	transition = {start};
-	int64		least = PG_INT64_MAX;
-	int64		greatest = PG_INT64_MIN;
-
-	while (next_transition(zone, end, &transition))
-	{
-		least = Min(least, Min(transition.before, transition.after));
-		greatest = Max(greatest, Max(transition.before, transition.after));
-	}
-	return least <= greatest ? greatest - least : 0;
-}
-
-/* Adds a point to a set that serves as a sorted list. */
-static void
-add_break(TimeSet *breaks, int64 point)
-{
-	for (size_t i = 0; i < breaks->points.count; i++)
-	{
-		if (breaks->points.items[i] == point)
-			return;
-	}
-	toggle_from(breaks, point);
-}
-
-/* Returns the inputs of a step, around a point, at which its result can jump back. */
-static Points
-find_breaks(const TimeStep *step, int64 point)
-{
-	TimeSet		breaks = make_set(false);
-	Transition	transition = {point - MAX_CLOCK_CHANGE};
-
-	while (next_transition(step->zone, point + MAX_CLOCK_CHANGE, &transition))
-	{
-		if (step->input_type == TIMESTAMPTZOID)
-			add_break(&breaks, transition.time);
-		else
-		{
-			add_break(&breaks, transition.time + transition.before);
-			add_break(&breaks, transition.time + transition.after);
-		}
-	}
-	return breaks.points;
 }
 
 /* ---- searching ---- */
@@ -272,7 +141,7 @@ find_point(Search *search, int64 *point)
 static bool
 toggle_reaching(Search *search, TimeSet *set)
 {
-	Points		breaks = {0};
+	TimePoints	breaks = {0};
 	int64		point;
 	int64		start;
 
@@ -282,20 +151,21 @@ toggle_reaching(Search *search, TimeSet *set)
 	/* Successive midnights are in order in every time zone. */
 	if (search->step->zone != NULL && search->step->input_type != DATEOID &&
 		!search->step->is_arithmetic)
-		breaks = find_breaks(search->step, point);
+		breaks = time_zone_find_breaks(search->step->zone,
+									   search->step->input_type == TIMESTAMPTZOID, point);
 	if (breaks.count == 0)
 	{
-		toggle_from(set, point);
+		time_set_toggle_from(set, point);
 		return true;
 	}
 	start = Min(breaks.items[0], point) - MAX_CLOCK_CHANGE;
 	for (size_t i = 0; i < breaks.count; i++)
 	{
-		toggle_from(set, bisect(search, start, breaks.items[i]));
+		time_set_toggle_from(set, bisect(search, start, breaks.items[i]));
 		start = breaks.items[i];
-		toggle_from(set, start);
+		time_set_toggle_from(set, start);
 	}
-	toggle_from(set, bisect(search, start, Max(start, point) + MAX_CLOCK_CHANGE));
+	time_set_toggle_from(set, bisect(search, start, Max(start, point) + MAX_CLOCK_CHANGE));
 	return true;
 }
 
@@ -324,8 +194,8 @@ find_disorder(Search *search, int64 point)
 	 */
 	result = DatumGetTimestampTz(apply_step(search, point));
 	margin = MAX_CLOCK_CHANGE + llabs(duration->time) + abs(duration->day) * USECS_PER_DAY;
-	return disorder + 4 * offset_spread(step->zone, Min(point, result) - margin,
-										Max(point, result) + margin);
+	return disorder + 4 * time_zone_offset_spread(step->zone, Min(point, result) - margin,
+												  Max(point, result) + margin);
 }
 
 /* Prepares to compare the result of a step with values of a type.  Returns false if it cannot. */
@@ -347,7 +217,7 @@ solve_comparison(Search *search, PredicateOp op, TimeSet *set)
 {
 	if (time_step_is_falling(search->step))
 		op = push_commuted_op(op);
-	*set = make_set(op == PREDICATE_LT || op == PREDICATE_LE || op == PREDICATE_NE);
+	*set = time_set_create(op == PREDICATE_LT || op == PREDICATE_LE || op == PREDICATE_NE);
 	search->is_strict = false;
 	if (op != PREDICATE_GT && op != PREDICATE_LE && !toggle_reaching(search, set))
 		return false;
@@ -359,7 +229,7 @@ solve_comparison(Search *search, PredicateOp op, TimeSet *set)
 static bool
 undo_step(Search *search, TimeSet *set)
 {
-	TimeSet		inputs = make_set(set->has_past);
+	TimeSet		inputs = time_set_create(set->has_past);
 
 	for (size_t i = 0; i < set->points.count; i++)
 	{
@@ -378,11 +248,11 @@ static bool
 undo_shift(Search *search, TimeSet *set)
 {
 	size_t		count = set->points.count;
-	TimeSet		inputs = make_set(set->has_past);
+	TimeSet		inputs = time_set_create(set->has_past);
 
 	for (size_t i = 0; i < count; i++)
 	{
-		bool		is_end = has_range(set, i);
+		bool		is_end = time_set_has_range(set, i);
 		int64		point;
 
 		if (i != (is_end ? count - 1 : 0))
@@ -390,7 +260,7 @@ undo_shift(Search *search, TimeSet *set)
 		search->value = time_to_datum(search->step->result_type, set->points.items[i]);
 		if (!find_point(search, &point))
 			return false;
-		toggle_from(&inputs, point + (is_end ? 1 : -1) * find_disorder(search, point));
+		time_set_toggle_from(&inputs, point + (is_end ? 1 : -1) * find_disorder(search, point));
 	}
 	*set = inputs;
 	return true;
@@ -434,7 +304,7 @@ match_steps(const PushScope *scope, const Comparison *comparison, Oid value_type
 	{
 		TimeStep   *step = time_step_match(scope, node);
 
-		if (step == NULL || list_length(searches) == MAX_STEPS)
+		if (step == NULL || list_length(searches) == MAX_TIME_STEPS)
 			return NIL;
 
 		/* PostgreSQL must see each row, since the result could overflow. */
@@ -521,7 +391,7 @@ compare_column(const PushScope *scope, PredicateOp op, const Operand *column, in
 static Predicate *
 set_predicate(const PushScope *scope, const Operand *column, const TimeSet *set)
 {
-	const Points *points = &set->points;
+	const TimePoints *points = &set->points;
 	Predicate  *ranges = NULL;
 
 	if (points->count == 0)
@@ -531,7 +401,7 @@ set_predicate(const PushScope *scope, const Operand *column, const TimeSet *set)
 	{
 		Predicate  *range = NULL;
 
-		if (!has_range(set, i))
+		if (!time_set_has_range(set, i))
 			continue;
 		if (i > 0)
 			range = compare_column(scope, PREDICATE_GE, column, points->items[i - 1]);
