@@ -87,7 +87,10 @@ plan_is_pushable(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 	return can_translate(root, baserel, info, false);
 }
 
-/* The scan gets a second copy of the qual, which must not have effects or plans of its own. */
+/*
+ * Tests whether a qual has a widened form.  The scan gets a second copy of the qual, which must
+ * therefore have no side effects or subplans.
+ */
 bool
 plan_can_widen(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 {

@@ -310,7 +310,10 @@ push_separately(const PushScope *scope, const Comparison *comparison, PredicateO
 	return PUSH_DONE;
 }
 
-/* A local time that the clocks skip converts to a later instant than the next valid one does. */
+/*
+ * Only local times that are converted to instants lose their order.  One that the clocks skip
+ * becomes a later instant than the next valid one does.
+ */
 bool
 comparison_keeps_order(const Node *operand, Oid type_oid)
 {

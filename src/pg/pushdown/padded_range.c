@@ -113,8 +113,8 @@ padded_range_predicate(const PushScope *scope, PredicateOp op, const LakeField *
 							compare_prefix(scope, PREDICATE_LT, field, string, string.len, "!"));
 
 	/*
-	 * Padding takes "a" beyond "a\tb", so an upper bound ends before such a
-	 * byte.
+	 * Cut an upper bound at its first space or control character.  "a" is
+	 * less than "a\tb", but its padded spelling "a " is greater.
 	 */
 	if (op != PREDICATE_LIKE)
 		return compare_prefix(scope, PREDICATE_LT, field, string, plain_length(string, ""), "!");

@@ -41,7 +41,7 @@ extern bool scan_cache_resume_in_files(LakeScan *scan);
  */
 extern int64 scan_cache_first_unread(LakeScan *scan, const ScanTask *task);
 
-/* Returns to the first of those rows. */
+/* Restarts the search of the cache for the current parameter values, for a second pass. */
 extern void scan_cache_repeat_search(LakeScan *scan);
 
 /* Returns the row number of a row of the current batch, if wants_tid is set. */

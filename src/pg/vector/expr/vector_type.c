@@ -221,7 +221,8 @@ padded_equal(const WordType *words, Word a, Word b)
 }
 
 /*
- * An enum needs these callbacks because words without them are taken to be in their type's order.
+ * Hashes an enum by its OID.  A type without hash and equality callbacks is taken to sort as its
+ * words do, but OIDs are not in the enum's order.
  */
 static uint64_t
 enum_hash(const WordType *words, Word word)
