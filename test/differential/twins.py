@@ -11,9 +11,12 @@ A script is a list of lines of the form "session: SQL".
                 the heap, and on the lake with and without vectorized execution
 
 Only one statement runs at a time.  A lock that is not free will therefore
-never be granted, and lock_timeout detects blocking without a race.
+never be granted, and lock_timeout detects blocking without a race.  The
+exception is a statement that wait_on_heap() repeats.
 """
 import collections
+import concurrent.futures
+import contextlib
 import functools
 import io
 import os
@@ -297,9 +300,28 @@ class Twins:
             if lake.state:
                 check_internal_error(lake)
                 return
-            self.end_transaction()
-            heap = execute(self.heap["second"], sql)
+            heap = self.wait_on_heap(sql)
         self.compare(sql, lake, heap)
+
+    def wait_on_heap(self, sql):
+        """Runs a statement of "second" that needs a lock of "first", and ends that transaction.
+
+        The statement must really wait.  If it began after the commit, it would see the new rows.
+        """
+        second = self.heap["second"]
+        is_blocked = f"SELECT unnest(pg_blocking_pids({second.info.backend_pid}))"
+        execute(second, "SET lock_timeout = '5min'")
+        with contextlib.closing(connect("heap")) as observer, concurrent.futures.ThreadPoolExecutor() as pool:
+            waiting = pool.submit(execute, second, sql)
+            while not waiting.done() and not execute(observer, is_blocked).rows:
+                time.sleep(0.002)
+            try:
+                self.end_transaction()
+            except Failure:
+                execute(self.heap["first"], "ROLLBACK")
+                raise
+        execute(second, "SET lock_timeout = 1")
+        return waiting.result()
 
     def run_and_undo(self, run, statements):
         """Returns the first error, or a Result with the rows of all statements."""
