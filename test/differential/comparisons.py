@@ -105,8 +105,9 @@ OPERATORS = ["=", "<", "<=", ">", ">=", "=", "<", "<=", ">", ">=", "<>"]
 # A scan translates lists of more elements than 100 in another way.
 LONG_LIST_COPIES = 40
 
-# "template" computes the operand from a value of the column's type.
-Operand = collections.namedtuple("Operand", "column template kind")
+# "template" computes the operand from a value of the column's type.  So does "constant_template",
+# but without parameters.
+Operand = collections.namedtuple("Operand", "column template constant_template kind")
 
 
 class Comparisons:
@@ -143,7 +144,7 @@ class Comparisons:
         column_type = self.columns[column]
         kind = column_type.kind
         # The operators of enums do not accept a domain.
-        template = "{}::grade" if column_type.sql == "rating" else "{}"
+        template = constant_template = "{}::grade" if column_type.sql == "rating" else "{}"
         for _ in range(self.pick(0, 1, 1, 1, 2, 3)):
             steps = STEPS[kind] + DIFFERENCES * (kind in TIME_TYPES and not self.has_infinities)
             if steps:
@@ -151,8 +152,12 @@ class Comparisons:
                 arguments["zone"] = f"'{self.pick(self.zone, self.zone, self.zone, 'UTC', 'Asia/Kolkata')}'"
                 arguments["same"] = f"{kind} '{self.time(kind)}'"
                 step, kind = self.pick(*steps)
+                constant_template = f"({step.format(constant_template, **arguments)})"
+                for name in "unit", "zone":
+                    if f"{{{name}}}" in step:
+                        arguments[name] = self.supplied(arguments[name], "text")
                 template = f"({step.format(template, **arguments)})"
-        return Operand(column, template, kind)
+        return Operand(column, template, constant_template, kind)
 
     def join_operands(self):
         """Returns an operand of x, its kind, and a column of y that it can be compared with."""
@@ -169,7 +174,7 @@ class Comparisons:
         elif type_name in TIME_TYPES and self.chance(0.6):
             sql = f"'{self.time(type_name)}'"
         else:
-            sql = operand.template.format(f"({self.value(self.columns[operand.column])})")
+            sql = operand.constant_template.format(f"({self.value(self.columns[operand.column])})")
         return f"({sql})::{type_name}" if type_name else sql
 
     def literal_type(self, operand):
@@ -186,6 +191,11 @@ class Comparisons:
     def literal(self, operand):
         type_name = self.literal_type(operand)
         return self.supplied(self.constant(operand, type_name), type_name)
+
+    def null(self, operand):
+        """The parser would turn a comparison with a bare NULL into a null test."""
+        type_name = self.literal_type(operand)
+        return self.supplied(f"NULL::{type_name}", type_name) if type_name else "NULL"
 
     def array(self, operand):
         type_name = self.literal_type(operand)
@@ -208,9 +218,13 @@ class Comparisons:
             if self.chance(0.25):
                 return f"{sql} {self.pick('LIKE', 'LIKE', 'NOT LIKE', 'ILIKE')} '{self.pick(*PATTERNS)}'"
         operator = self.pick(*OPERATORS)
+        distinct = self.pick("IS DISTINCT FROM", "IS NOT DISTINCT FROM")
         return self.pick(
             *[lambda: f"{sql} {operator} {self.literal(operand)}"] * 6,
             *[lambda: f"{self.literal(operand)} {operator} {sql}"] * 2,
+            lambda: f"({sql} {distinct} {self.literal(operand)})",
+            lambda: f"({self.literal(operand)} {distinct} {sql})",
+            lambda: f"({sql} {distinct} {self.null(operand)})",
             *[lambda: f"{sql} {self.pick('= ANY', '= ANY', '= ANY', '<> ALL', '< ANY', '>= ALL')} "
                       f"({self.array(operand)})"] * 3,
             lambda: f"{sql} {self.pick('', 'NOT ')}BETWEEN {self.literal(operand)} AND {self.literal(operand)}",
