@@ -16,6 +16,7 @@ markdown_extensions:
 nav:
   - Overview: index.md
   - install.md
+  - choosing.md
   - Guides:
       - existing-lake.md
       - rollback.md

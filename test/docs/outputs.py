@@ -5,7 +5,7 @@ import textwrap
 # The site and GitHub clip longer lines.
 MAX_WIDTH = 100
 
-MESSAGE = re.compile(r"(ERROR|NOTICE|DETAIL|HINT):  ")
+MESSAGE = re.compile(r"(ERROR|WARNING|NOTICE|DETAIL|HINT):  ")
 SNAPSHOT_ID = re.compile(r"\b\d{12,19}\b")
 VARYING = (
     (r"(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d(\.\d+)?(\+00)?", "<time>"),
@@ -43,9 +43,9 @@ def first_difference(outputs):
 
 
 def accept(page, outputs):
-    """Writes the printed texts into the page."""
+    """Writes the printed texts into the page.  A block that ran twice gets the first one."""
     text = page.read_text("utf-8")
-    for block, printed in reversed(outputs):
-        start, end = block.output.span("code")
+    texts = {block.output.span("code"): printed for block, printed in reversed(outputs)}
+    for (start, end), printed in sorted(texts.items(), reverse=True):
         text = text[:start] + printed + text[end:]
     page.write_text(text, "utf-8")

@@ -4,7 +4,8 @@
 
 The ```sql blocks of a page run in order, in one psql session and a new
 database.  Pages in doc/ continue from the examples of doc/install.md.  /srv is
-replaced with a temporary directory.  An error or a warning fails the page.
+replaced with a temporary directory.  An error or a warning fails the page,
+unless it is in the output that the page shows.
 
 A comment on the last line of a statement is checked if it has one of these
 forms.  Rows may be listed in any order.
@@ -19,6 +20,8 @@ HTML comments, which readers do not see, control the test:
     <!-- test: restart [PAGE] -->   use a new database, either empty or in the
                                     state that PAGE's examples leave
     <!-- test: sql COMMANDS -->     run psql commands, to prepare or to check
+    <!-- test: variant COMMANDS --> run the session a second time, with these
+                                    commands added; the output must be the same
     <!-- test: skip REASON -->      do not run the next block
     <!-- test: output -->           the next block is all that "psql --quiet" prints
                                     for the previous one, including notices and errors
@@ -27,7 +30,8 @@ HTML comments, which readers do not see, control the test:
 
 Output is compared in order, apart from spacing, times, sizes and the values of
 snapshot ids.  With ACCEPT=1 in the environment, a page whose output differs is
-rewritten.  Begin with an empty block, or with "ERROR:" if you expect one.
+rewritten.  Begin with an empty block, or with "ERROR:" or "WARNING:" if you
+expect one.
 """
 import collections
 import os
@@ -91,6 +95,7 @@ def read_sessions(page):
     install = Path("doc/install.md")
     continues = page.parent == install.parent and page != install
     sessions = [read_sessions(install)[0] if continues else []]
+    variants = []  # each is a session, a position in it, and the Block to insert there
     text = page.read_text("utf-8")
     directive = argument = None
     for match in ELEMENT.finditer(text):
@@ -102,6 +107,8 @@ def read_sessions(page):
                     read_sessions(page.parent / argument)[0] if argument else [])
             elif directive == "sql":
                 sessions[-1].append(Block(page, line, match["argument"]))
+            elif directive == "variant":
+                variants.append((sessions[-1], len(sessions[-1]), Block(page, line, argument)))
             elif directive not in (("skip", "excerpt") if argument else ("output",)):
                 raise Failure(f"{page}:{line}: invalid test directive")
             continue
@@ -114,6 +121,8 @@ def read_sessions(page):
         elif match["language"].lower() == "sql":
             sessions[-1].append(Block(page, line, match["code"]))
         directive = None
+    sessions += [[*blocks[:position], added, *blocks[position:]]
+                 for blocks, position, added in variants]
     return [blocks for blocks in sessions if blocks and blocks[-1].page == page]
 
 
@@ -158,8 +167,9 @@ def psql_arguments(block, script):
     if not block.output:
         return [f"--file={script}"]
     stops = "ERROR:" not in block.output["code"]
+    marker = "<output warns>" if "WARNING:" in block.output["code"] else "<output>"
     before = (r"\pset format aligned", r"\t off", r"\pset null ''",
-              rf"\set ON_ERROR_STOP {stops}", r"\echo <output>")
+              rf"\set ON_ERROR_STOP {stops}", rf"\echo {marker}")
     after = (r"\echo </output>", r"\set ON_ERROR_STOP on",
              r"\pset format unaligned", r"\t on", r"\pset null NULL")
     return [*(f"--command={command}" for command in before), f"--file={script}",
@@ -171,7 +181,8 @@ def run_psql(database, *arguments):
     run = subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", database,
                           "-F", ", ", "-P", "null=NULL", *arguments], encoding="utf-8",
                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-    if run.returncode != 0 or "WARNING:" in run.stdout:
+    unexpected = re.sub(r"(?s)<output warns>.*?</output>", "", run.stdout)
+    if run.returncode != 0 or "WARNING:" in unexpected:
         messages = re.findall(r"(?m)^(?:psql:(?:\S*/\d+/)?|(?=[A-Z]+:  ))(.*)", run.stdout)
         raise Failure("\n".join(messages))
     return re.sub(r"(?m)^psql:\S+ ", "", run.stdout)
@@ -189,7 +200,7 @@ def run_session(blocks, database):
         actual = output.read_text("utf-8").splitlines()
         if sorted(actual) != sorted(expected):
             raise Failure(f"{where}: expected {expected}, got {actual}")
-    texts = re.findall(r"(?s)<output>(.*?)</output>", printed)
+    texts = re.findall(r"(?s)<output(?: warns)?>(.*?)</output>", printed)
     return list(zip((block for block in blocks if block.output), map(outputs.for_page, texts),
                     strict=True))
 
