@@ -59,6 +59,43 @@ BEGIN
 END
 $$;
 
+-- ---- transparent tiering ----
+
+ALTER TABLE lake_private.mirrors ADD transparent boolean NOT NULL DEFAULT false;
+
+CREATE OR REPLACE VIEW lake.mirrors AS
+  SELECT * FROM lake_private.lakefdw_mirror_list() l LEFT JOIN LATERAL
+    (SELECT tiering_column, keep_local, keep_lake, time_zone, transparent
+     FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
+
+-- No command adds an argument to a function.  A new function would lose the old one's privileges,
+-- and could not replace it while anything depends on that.
+CREATE FUNCTION lake_private.set_tiering(source regclass, "column" name = NULL,
+    keep_local interval = NULL, keep_lake interval = NULL, reset text[] = '{}',
+    transparent boolean = NULL, OUT rows_to_move bigint, OUT rows_to_delete bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_set_tiering' LANGUAGE C;
+UPDATE pg_catalog.pg_proc
+SET (pronargs, pronargdefaults, proargtypes, proallargtypes, proargmodes, proargnames,
+    proargdefaults) =
+  (SELECT pronargs, pronargdefaults, proargtypes, proallargtypes, proargmodes, proargnames,
+     proargdefaults
+   FROM pg_catalog.pg_proc WHERE oid = 'lake_private.set_tiering'::pg_catalog.regproc)
+WHERE oid = 'lake.set_tiering(regclass, name, interval, interval, text[])'::pg_catalog.regprocedure;
+DROP FUNCTION lake_private.set_tiering;
+
+-- The planner puts calls of these two functions into queries on transparent tables.
+CREATE FUNCTION lake_private.tiering_boundary(regclass, anyelement) RETURNS anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_tiering_boundary' LANGUAGE C STABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.tiering_boundary IS
+  'internal: returns the time below which the rows of a transparent table are read from its mirror';
+
+CREATE FUNCTION lake_private.system_column(regclass, anyelement, "any") RETURNS anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_system_column' LANGUAGE C STABLE PARALLEL SAFE COST 100;
+COMMENT ON FUNCTION lake_private.system_column IS
+  'internal: raises the error for a system column of such a row';
+
+GRANT EXECUTE ON FUNCTION lake_private.tiering_boundary, lake_private.system_column TO PUBLIC;
+
 -- ---- queries ----
 
 -- The planner puts this marker into queries on lake.at, which must not count as volatile.

@@ -125,7 +125,7 @@ CREATE TABLE visits (id int PRIMARY KEY, at date NOT NULL, n int);
 INSERT INTO visits SELECT g, current_date - 10 * g, g FROM generate_series(1, 6) g;
 ALTER TABLE visits ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 SELECT lake.mirror('visits', 'mirror_privileges');
-SELECT lake.set_tiering('visits', 'at', '15 days', '55 days');
+SELECT lake.set_tiering('visits', 'at', '15 days', '55 days', transparent => false);
 CALL lake.refresh_mirrors('visits');
 ALTER TABLE visits NO FORCE ROW LEVEL SECURITY;
 SELECT array_agg(id ORDER BY id) FROM visits_lake;

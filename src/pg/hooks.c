@@ -49,6 +49,10 @@
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/late_rows.h"
+#include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/expand_tables.h"
+#include "pg/mirror/transparent/whole_table.h"
+#include "pg/mirror/transparent/write_check.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
@@ -170,13 +174,21 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 {
 	bool		may_scroll = (options & CURSOR_OPT_FAST_PLAN) && !(options & CURSOR_OPT_NO_SCROLL);
 	bool		is_volatile = may_scroll && contain_volatile_functions((Node *) query);
+	Expansion	expansion;
 	bool		prefetches;
 	PlannedStmt *plan;
 
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
-	prefetches = query_rewrite(query, may_prefetch(text, options));
+	expansion = expand_transparent_tables(query, text, params);
+
+	/*
+	 * A rewrite could turn a check into a join, and the executor would not
+	 * find it.
+	 */
+	prefetches = !expansion.has_checks && query_rewrite(query, may_prefetch(text, options));
 	plan = not_null_plan(plan_once, COMPAT_PLANNER_ARGUMENTS);
+	expansion_finish(&expansion, plan);
 	if (prefetches)
 		prefetch_insert(plan);
 	export_path_finish(query, plan);
@@ -203,6 +215,7 @@ lake_relation_info(COMPAT_SIMPLE_REL_PARAMETERS)
 	if (rte->rtekind != RTE_RELATION)
 		return;
 	mirror_hide_indexes(rte->relid, rel);
+	whole_table_choose(root, rel);
 	not_null_mask(root, rte->relid, rel);
 	member_placeholders_add(root, rte->relid, rte->inh, rel);
 	plan_note_relation(rel);
@@ -238,6 +251,8 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 		vector_cte_add_path(root, rel, rte);
 	else if (rte->rtekind == RTE_SUBQUERY)
 	{
+		if (rte->inh)
+			whole_table_correct_cost(root, rel);
 		write_path_reconsider_subquery(root, rel);
 		subquery_path_add(root, rel, rte);
 		lookup_path_add(root, rel, rte);
@@ -354,7 +369,10 @@ lake_executor_start(QueryDesc *query, int eflags)
 	bool		may_merge = query->operation == CMD_MERGE || query->plannedstmt->hasModifyingCTE;
 
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+	{
 		cold_columns_start_query(query);
+		transparency_check_snapshot(query);
+	}
 	pending_scan_disable_workers(query, false);
 	/* The planner hook would miss the statement that loads the library. */
 	if (query->plannedstmt->jitFlags != 0)
@@ -384,6 +402,8 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 
 	full_consumption_mark(query, count);
 	error_context_stack = &watch;
+	if (!query->already_executed)
+		write_checks_run(query);
 	if (ScanDirectionIsBackward(direction))
 		scroll_cursor_reverse(query);
 	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
@@ -545,6 +565,7 @@ hooks_install(void)
 
 	replica_scan = mirror_scan;
 	mirror_hooks_install();
+	transparency_init();
 	hook_chain_init();
 	INSTALL_HOOK(shmem_request_hook, lake_shmem_request, next_shmem_request, NULL);
 	INSTALL_HOOK(shmem_startup_hook, lake_shmem_startup, next_shmem_startup, NULL);

@@ -37,7 +37,7 @@ VALUES = {
     "schema_changes": "local", "sort_by": "owner", "tiering_column": "other_at",
     "timeline_time_zone": "UTC", "header": "true", "delimiter": ";", "quote": "|", "escape": "|",
     "null": "x", "encoding": "UTF8", "compression": "gzip", "directory_columns": "owner",
-    "skip": "1", "null_padding": "true",
+    "transparent": "true", "skip": "1", "null_padding": "true",
 }
 
 

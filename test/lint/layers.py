@@ -51,7 +51,7 @@ LAYERS = """
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/clone | pg/mirror pg/mirror/tiering
-    pg/mirror/capture | pg/mirror/scan | pg/mirror/ddl | pg/mirror/worker
+    pg/mirror/capture | pg/mirror/scan | pg/mirror/ddl | pg/mirror/worker | pg/mirror/transparent
     pg/rest_server
     pg
 """

@@ -232,11 +232,13 @@ suite_isolation()
 	# JIT compilation of the queries on tiny tables would take most of the time.
 	cluster_create "jit = off" || return 1
 	cluster_psql -q -d postgres -c 'CREATE DATABASE isolation' \
-		-c 'CREATE DATABASE races' -c 'CREATE DATABASE preloaded' &&
+		-c 'CREATE DATABASE races' -c 'CREATE DATABASE preloaded' \
+		-c 'CREATE DATABASE transparent' \
+		-c 'ALTER DATABASE transparent SET session_preload_libraries = lakefdw_test' &&
 		tar -xzf test/data/races.tar.gz -C "$LAKE_DIR" &&
 		tar -xzpf test/data/hudi.tar.gz -C "$LAKE_DIR" hudi/event_time &&
 		tar -xzf test/data/hudi.tar.gz -C "$LAKE_DIR" hudi/cow &&
-		for database in isolation races preloaded; do
+		for database in isolation races preloaded transparent; do
 			cluster_psql -q -v ON_ERROR_STOP=1 -d $database \
 				-f test/support/lake_tables.sql || return 1
 		done &&
@@ -249,7 +251,8 @@ suite_isolation()
 		grep -vxE 'test: (conflicts|histories)' >"$out/schedule"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR"/{races,hudi}
 	# The conflicts_* specs share the tables that races.sql has set up.
-	run_specs isolation -vE '^test: (conflicts|key)_' || status=1
+	run_specs isolation -vE '^test: (conflicts|key|transparent)_' || status=1
+	run_specs transparent -e '^test: transparent_' || status=1
 	run_specs races -e '^test: conflicts_' || status=1
 	run_generated conflicts $stride || status=1
 	run_generated histories "${SEED:-2}" "${HISTORIES:-$((100 / stride))}" || status=1

@@ -274,6 +274,7 @@ static const LakeOption lake_options[] = {
 	{"managed", ForeignTableRelationId, NULL, "true|false"},
 	{"mirror", ForeignTableRelationId, check_not_empty},
 	{"tiering_column", ForeignTableRelationId, check_not_empty},
+	{"transparent", ForeignTableRelationId, NULL, "true"},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
 	{"primary_key_name", ForeignTableRelationId, check_not_empty, NULL},

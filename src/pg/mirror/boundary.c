@@ -106,8 +106,8 @@ boundary_from_datum(const Boundary *boundary, Datum value)
 	return date >= TIMESTAMP_END_JULIAN - POSTGRES_EPOCH_JDATE ? DT_NOEND : date * USECS_PER_DAY;
 }
 
-static Datum
-to_datum(const Boundary *boundary, Timestamp value)
+Datum
+boundary_to_datum(const Boundary *boundary, Timestamp value)
 {
 	return boundary->type != DATEOID ? TimestampGetDatum(value) :
 		DirectFunctionCall1(timestamp_date, TimestampGetDatum(value));
@@ -159,7 +159,7 @@ boundary_text(const Boundary *boundary, Timestamp value)
 {
 	static const int utc = 0;
 
-	return JsonEncodeDateTime(NULL, to_datum(boundary, value), boundary->type, &utc);
+	return JsonEncodeDateTime(NULL, boundary_to_datum(boundary, value), boundary->type, &utc);
 }
 
 char *
@@ -183,9 +183,9 @@ boundary_predicate(const Boundary *boundary, const LakeRelation *relation)
 	AttrNumber	attnum = get_attnum(relation->relid, boundary->column);
 	const LakeField *field = attnum > 0 ? relation->columns[attnum - 1].field : NULL;
 	LakeValue	value;
+	Datum		datum = boundary_to_datum(boundary, boundary->value);
 	ValueFit	fit = field == NULL ? VALUE_UNKNOWN :
-		value_from_datum(arena, field->type, boundary->type, to_datum(boundary, boundary->value),
-					 &value);
+		value_from_datum(arena, field->type, boundary->type, datum, &value);
 
 	if (fit == VALUE_UNKNOWN)
 		ereport(ERROR,

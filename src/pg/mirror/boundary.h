@@ -48,6 +48,9 @@ extern void boundary_check_claimed(const Mirror *mirror);
 /* Converts a non-null value of the tiering column.  A date that is too large becomes DT_NOEND. */
 extern Timestamp boundary_from_datum(const Boundary *boundary, Datum value);
 
+/* Converts a boundary to a value of the tiering column. */
+extern Datum boundary_to_datum(const Boundary *boundary, Timestamp value);
+
 /* Returns the lowest boundary that a value is below. */
 extern Timestamp boundary_above(const Boundary *boundary, Timestamp value);
 

@@ -97,7 +97,8 @@ static Jsonb *
 target_options(Datum options, const char *queue)
 {
 	static const char *const reserved[] = {
-		"mirror", "managed", "primary_key", "schema_changes", "format", "tiering_column"
+		"mirror", "managed", "primary_key", "schema_changes", "format", "tiering_column",
+		"transparent"
 	};
 	StringInfo	ours = makeStringInfo();
 

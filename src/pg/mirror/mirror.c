@@ -48,6 +48,7 @@ enum
 	MIRROR_KEEP_LAKE,
 	MIRROR_TIME_ZONE,
 	MIRROR_PHASE,
+	MIRROR_TRANSPARENT,			/* missing in version 0.9.0 */
 	MIRROR_COLUMNS
 };
 
@@ -140,6 +141,7 @@ read_definition(Oid relid)
 	return (Mirror)
 	{
 		.phase = DatumGetInt16(values[MIRROR_PHASE]),
+			.is_transparent = DatumGetBool(values[MIRROR_TRANSPARENT]),
 			.target = DatumGetObjectId(values[MIRROR_TARGET]),
 			.source = DatumGetObjectId(values[MIRROR_SOURCE]),
 			.queue = DatumGetObjectId(values[MIRROR_QUEUE]),
@@ -249,6 +251,8 @@ mirror_get(Oid target)
 	mirror = palloc(sizeof *mirror);
 	*mirror = (Mirror) {target, relation_owner(target), label, .phase = MIRROR_DETACHED};
 	mirror->tiering_column = options_find_local(GetForeignTable(target)->options, "tiering_column");
+	mirror->is_transparent = mirror->tiering_column != NULL &&
+		options_find(GetForeignTable(target)->options, "transparent") != NULL;
 	return mirror;
 }
 
@@ -312,6 +316,36 @@ mirror_targets(int limit)
 	return targets;
 }
 
+Oid
+mirror_registry(void)
+{
+	if (!has_registry())
+		return InvalidOid;
+	return get_relname_relid("mirrors", get_namespace_oid(PRIVATE_SCHEMA, true));
+}
+
+List *
+mirror_transparent_sources(Snapshot snapshot)
+{
+	Relation	rel = private_table_open("mirrors", AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
+	List	   *sources = NIL;
+	HeapTuple	row;
+
+	while ((row = systable_getnext(scan)) != NULL)
+	{
+		Datum		values[MIRROR_COLUMNS] = {0};
+		bool		nulls[MIRROR_COLUMNS];
+
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		if (DatumGetBool(values[MIRROR_TRANSPARENT]) && !nulls[MIRROR_SOURCE])
+			sources = lappend_oid(sources, DatumGetObjectId(values[MIRROR_SOURCE]));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return sources;
+}
+
 bool
 mirror_name_is_used(const char *name)
 {
@@ -345,16 +379,40 @@ limits_equal(const Interval *a, const Interval *b)
 	return a == NULL || b == NULL ? a == b : memcmp(a, b, sizeof *a) == 0;
 }
 
+/*
+ * A query on a mirror locks that first, but one on a transparent table locks the source first.
+ * Waiting for either table while holding the other could therefore deadlock with one of them.
+ */
+void
+mirror_lock_exclusively(const Mirror *mirror)
+{
+	Oid			tables[] = {mirror->source, mirror->target};
+
+	if (!mirror_is_transparent(mirror))
+	{
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+		return;
+	}
+	for (int first = 0;; first = 1 - first)
+	{
+		LockRelationOid(tables[first], AccessExclusiveLock);
+		if (ConditionalLockRelationOid(tables[1 - first], AccessExclusiveLock))
+			return;
+		UnlockRelationOid(tables[first], AccessExclusiveLock);
+	}
+}
+
 void
 mirror_lock_definition(const Mirror *mirror)
 {
 	const Mirror *latest;
 
-	LockRelationOid(mirror->target, AccessExclusiveLock);
+	mirror_lock_exclusively(mirror);
 	latest = mirror_get(mirror->target);
 
 	/* Another source or key comes with another queue. */
 	if (latest == NULL || latest->queue != mirror->queue || latest->phase != mirror->phase ||
+		latest->is_transparent != mirror->is_transparent ||
 		!strings_equal(latest->tiering_column, mirror->tiering_column) ||
 		!strings_equal(latest->time_zone, mirror->time_zone) ||
 		!limits_equal(latest->keep_local, mirror->keep_local) ||
@@ -393,6 +451,36 @@ check_transition(const Mirror *mirror)
 			 mirror->name, from, mirror->phase);
 }
 
+/* Checks a change of a table that is or becomes transparent, and announces it to all sessions. */
+static void
+change_transparency(const Mirror *mirror, Relation registry)
+{
+	const Mirror *old = find_registered(mirror->target, false);
+	bool		was_transparent = old != NULL && mirror_is_transparent(old);
+
+	/* A restore can create the key after the trigger. */
+	if (mirror_is_transparent(mirror) && !mirror->has_key && mirror->phase == MIRROR_TIERED)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("transparent table \"%s\" must have a primary key",
+					   get_rel_name(mirror->source)),
+				was_transparent ?
+				errhint("To replace the key, drop and add it in one ALTER TABLE command.") : 0);
+	if (was_transparent == mirror_is_transparent(mirror))
+		return;
+	if (was_transparent && mirror->phase == MIRROR_ENDED && OidIsValid(relation_owner(old->source)))
+		ereport(ERROR,
+				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				errmsg("cannot drop the mirror of transparent table \"%s\"",
+					   get_rel_name(old->source)),
+				errdetail("Queries on the table would silently lose its cold rows."),
+				errhint("First call lake.stop_tiering(), or lake.set_tiering() with transparent => false."));
+
+	/* A session learns of the change when it locks the table. */
+	mirror_lock_exclusively(was_transparent ? old : mirror);
+	CacheInvalidateRelcache(registry);
+}
+
 void
 mirror_store(const Mirror *mirror)
 {
@@ -408,7 +496,8 @@ mirror_store(const Mirror *mirror)
 		[MIRROR_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
 		[MIRROR_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake),
 		[MIRROR_TIME_ZONE] = name_datum(mirror->time_zone),
-		[MIRROR_PHASE] = Int16GetDatum(mirror->phase)
+		[MIRROR_PHASE] = Int16GetDatum(mirror->phase),
+		[MIRROR_TRANSPARENT] = BoolGetDatum(mirror->is_transparent)
 	};
 	bool		nulls[MIRROR_COLUMNS] = {
 		[MIRROR_SOURCE] = !OidIsValid(mirror->source),
@@ -419,6 +508,7 @@ mirror_store(const Mirror *mirror)
 	};
 
 	check_transition(mirror);
+	change_transparency(mirror, rel);
 	if (old != NULL)
 		extension_table_delete(rel, &old->t_self);
 	if (mirror->phase != MIRROR_ENDED)
@@ -434,9 +524,10 @@ mirror_store(const Mirror *mirror)
 		List	   *options = ddl_with_option(GetForeignTable(mirror->target)->options, "mirror",
 											  mirror->name);
 
+		options = ddl_with_option(options, "tiering_column", mirror->tiering_column);
+		options = ddl_with_option(options, "transparent", mirror->is_transparent ? "true" : NULL);
 		CacheInvalidateRelcacheByRelid(mirror->target);
-		ddl_store_table_options(mirror->target,
-								ddl_with_option(options, "tiering_column", mirror->tiering_column));
+		ddl_store_table_options(mirror->target, options);
 	}
 	CommandCounterIncrement();
 }

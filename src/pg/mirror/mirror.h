@@ -8,6 +8,7 @@
 
 #include "datatype/timestamp.h"
 #include "nodes/pg_list.h"
+#include "utils/snapshot.h"
 
 #include "pg/util/identity.h"
 
@@ -42,6 +43,7 @@ typedef struct Mirror
 	const Interval *keep_lake;	/* likewise */
 	const char *time_zone;		/* of those intervals; NULL unless tiered */
 	MirrorPhase phase;
+	bool		is_transparent; /* the policy; see mirror_is_transparent() */
 } Mirror;
 
 /*
@@ -68,6 +70,12 @@ extern List *mirrors_containing(Oid relid);
 /* Returns the OIDs of the foreign tables of at most "limit" mirrors, ordered by name. */
 extern List *mirror_targets(int limit);
 
+/* Returns the OID of lake_private.mirrors, or InvalidOid if the database has none. */
+extern Oid	mirror_registry(void);
+
+/* Returns the OIDs of the transparent tables under a snapshot, or of the latest for NULL. */
+extern List *mirror_transparent_sources(Snapshot snapshot);
+
 /* Does a stored definition have this name? */
 extern bool mirror_name_is_used(const char *name);
 
@@ -77,9 +85,17 @@ extern const char *mirror_tiering_column(Oid target);
 /*
  * Records a definition, and labels the foreign table for dumps.  A change of phase must be a
  * listed transition.  MIRROR_ENDED removes the definition, and leaves only the name, if any, as a
- * label.  The caller must have checked privileges, and must exclude refreshes.
+ * label.  The caller must have checked privileges, and must exclude refreshes.  Raises 0A000 or
+ * 55000 if a transparent table would lose its key or its mirror.
  */
 extern void mirror_store(const Mirror *mirror);
+
+/* Does the source's name cover the cold rows?  A detached mirror only remembers the choice. */
+static inline bool
+mirror_is_transparent(const Mirror *mirror)
+{
+	return mirror->is_transparent && OidIsValid(mirror->source);
+}
 
 /* Is this a tiered mirror whose source a dump may still be loading? */
 static inline bool
@@ -90,6 +106,9 @@ mirror_is_being_restored(const Mirror *mirror)
 
 /* For ereport(): says what is safe in a mirror without a usable source, and how to go on. */
 extern int	mirror_attach_hint(Oid target);
+
+/* Locks a foreign table exclusively, and its source too if that is transparent. */
+extern void mirror_lock_exclusively(const Mirror *mirror);
 
 /*
  * Locks the foreign table exclusively, and raises 40001 if the definition has changed since it was

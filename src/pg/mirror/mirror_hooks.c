@@ -156,6 +156,7 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 		return !is_guarded;
 	check_label(change, "mirror", _("Use lake.mirror() or lake.drop_mirror()."));
 	check_label(change, "tiering_column", _("Use lake.set_tiering()."));
+	check_label(change, "transparent", _("Use lake.set_tiering()."));
 	if (is_guarded)
 	{
 		if (ddl_get_option(change->before.options, "managed") != NULL)

@@ -14,6 +14,7 @@
 #include "commands/trigger.h"
 #include "executor/spi.h"
 #include "parser/parse_relation.h"
+#include "storage/bufmgr.h"
 #include "storage/procarray.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
@@ -264,6 +265,19 @@ mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit)
 	return count;
 }
 
+static bool
+is_visible(Relation queue, TupleTableSlot *entry, Snapshot snapshot)
+{
+	Buffer		buffer = ((BufferHeapTupleTableSlot *) entry)->buffer;
+	bool		result;
+
+	Assert(TTS_IS_BUFFERTUPLE(entry));
+	LockBuffer(buffer, BUFFER_LOCK_SHARE);
+	result = HeapTupleSatisfiesVisibility(((HeapTupleTableSlot *) entry)->tuple, snapshot, buffer);
+	LockBuffer(buffer, BUFFER_LOCK_UNLOCK);
+	return result;
+}
+
 bool
 mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan span,
 					  Snapshot snapshot)
@@ -279,9 +293,18 @@ mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan s
 	if (snapshot == NULL)
 		(void) GetOldestNonRemovableTransactionId(queue);
 	InitNonVacuumableSnapshot(any, GlobalVisTestFor(queue));
-	scan = compat_begin_scan(queue, snapshot != NULL ? snapshot : &any);
+
+	/*
+	 * A predicate lock on the queue would conflict with every writer of the
+	 * source.
+	 */
+	if (snapshot != NULL && IsolationIsSerializable())
+		scan = compat_begin_scan(queue, SnapshotAny);
+	else
+		scan = compat_begin_scan(queue, snapshot != NULL ? snapshot : &any);
 	while (!result && table_scan_getnextslot(scan, ForwardScanDirection, entry))
-		result = boundary_row_is_in(boundary, entry, attnum, span);
+		result = boundary_row_is_in(boundary, entry, attnum, span) &&
+			(snapshot == NULL || is_visible(queue, entry, snapshot));
 	ExecDropSingleTupleTableSlot(entry);
 	table_endscan(scan);
 	table_close(queue, NoLock);

@@ -54,6 +54,7 @@
 #include "pg/relation/replica.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/history.h"
@@ -155,13 +156,20 @@ is_remote(const LakePlan *plan)
 static void
 open_relation(PlannerInfo *root, RelOptInfo *baserel, Oid relid, LakePlan *plan)
 {
+	static const LakeSelector current = {LAKE_SELECT_CURRENT};
 	LakeOpen	options = {.user = baserel->userid, .defers_checks = true};
 
+	if (replica_is_read_for_source(planner_rt_fetch(baserel->relid, root)))
+	{
+		options.user = relation_owner(relid);
+		options.selector = &current;
+	}
 	plan->need = IS_OTHER_REL(baserel) ? NEED_POSSIBLE :
 		root->parent_root != NULL ? NEED_PROBABLE : NEED_CERTAIN;
 	plan->relation = lake_relation_create(relid, &options);
 	replica_scan.prepare_plan(root, baserel, plan);
-	plan->is_unavailable = (is_remote(plan) && is_probably_pruned(root, baserel)) ||
+	plan->is_unavailable = plan->is_unavailable ||
+		(is_remote(plan) && is_probably_pruned(root, baserel)) ||
 		!plan_try_estimate(plan, load_relation, plan->relation);
 	if (plan->is_unavailable)
 		lake_relation_bind_declared(plan->relation);
@@ -311,7 +319,8 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_version(root, relid, baserel->userid, plan->selector);
 	else
 		open_relation(root, baserel, relid, plan);
-	privilege_check_rows(relid, baserel->userid);
+	if (!replica_is_read_for_source(rte))
+		privilege_check_rows(relid, baserel->userid);
 	baserel->fdw_private = plan;
 	return plan;
 }

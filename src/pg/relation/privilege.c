@@ -132,6 +132,8 @@ privilege_check_rows(Oid relid, Oid role)
 				errdetail("Row-level security applies to its source \"%s\".", get_rel_name(source)),
 				source == relid ?
 				errhint("Its owner can turn it into an ordinary lake table with lake.drop_mirror().") :
+				replica_table.has_own_rows(relid) ?
+				errhint("Query the source instead.  It has the cold rows too once its owner calls lake.set_tiering() with transparent => true.  Only a role that bypasses its policies can change them.") :
 				errhint("Query the source instead."));
 }
 

@@ -111,7 +111,7 @@ typedef struct ReplicaScanHooks
 {
 	/*
 	 * Sets plan->replica and replica_private if the source has to be read
-	 * too.
+	 * too.  Sets plan->is_unavailable if the plan needs no estimates.
 	 */
 	void		(*prepare_plan) (PlannerInfo *root, RelOptInfo *rel, struct LakePlan *plan);
 
@@ -135,6 +135,22 @@ typedef struct ReplicaScanHooks
 extern ReplicaTableHooks replica_table;
 extern ReplicaWriteHooks replica_write;
 extern ReplicaScanHooks replica_scan;
+
+/*
+ * The enrnames of an entry by which a query on a source reads its replica.  Only the privileges and
+ * policies of the source apply.  No SQL can set that field of a table's entry.
+ */
+#define REPLICA_OLD_ROWS "old rows"
+#define REPLICA_ALL_ROWS "all rows"
+
+static inline bool
+replica_is_read_for_source(const RangeTblEntry *rte)
+{
+	if (rte->enrname == NULL)
+		return false;
+	return strcmp(rte->enrname, REPLICA_OLD_ROWS) == 0 ||
+		strcmp(rte->enrname, REPLICA_ALL_ROWS) == 0;
+}
 
 /* Raises 42809 if a locked table that should be a lake table is the source of a replica. */
 extern void replica_reject_source(Oid relid);

@@ -125,17 +125,17 @@ compat_collation_is_c(Oid collation)
 
 /* Deletes a row without waiting.  Returns false if it has been changed, or is locked. */
 static inline bool
-compat_try_delete(Relation rel, ItemPointer tid, Snapshot snapshot)
+compat_try_delete(Relation rel, ItemPointer tid, Snapshot snapshot, bool is_moved)
 {
 	CommandId	command = GetCurrentCommandId(true);
 	TM_FailureData failure;
 
 #if PG_VERSION_NUM >= 190000
-	return table_tuple_delete(rel, tid, command, 0, snapshot, InvalidSnapshot, false,
-							  &failure) == TM_Ok;
+	return table_tuple_delete(rel, tid, command, is_moved ? TABLE_DELETE_CHANGING_PARTITION : 0,
+							  snapshot, InvalidSnapshot, false, &failure) == TM_Ok;
 #else
 	return table_tuple_delete(rel, tid, command, snapshot, InvalidSnapshot, false,
-							  &failure, false) == TM_Ok;
+							  &failure, is_moved) == TM_Ok;
 #endif
 }
 

@@ -303,6 +303,20 @@ compat_set_nulling_join(Var *column, Index join)
 #endif
 }
 
+/* Returns the body of a function in FROM if the planner would inline it, or else NULL. */
+#if PG_VERSION_NUM >= 190000
+#define compat_inline_function inline_function_in_from
+#else
+#define compat_inline_function inline_set_returning_function
+#endif
+
+/* The type of the first argument of a callback of replace_rte_variables() */
+#if PG_VERSION_NUM >= 190000
+#define COMPAT_REPLACED_VAR const Var
+#else
+#define COMPAT_REPLACED_VAR Var
+#endif
+
 /* Gives a query without GROUP BY a copy of the range table of another, with its privileges. */
 static inline void
 compat_copy_range_table(Query *to, const Query *from)

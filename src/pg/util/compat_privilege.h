@@ -274,6 +274,19 @@ compat_inserted_columns(ParseNamespaceItem *target)
 #define compat_updated_columns(target) ((target)->p_rte->updatedCols)
 #endif
 
+/* Keeps the permission checks of one range table entry that has moved to another query. */
+static inline void
+compat_move_permissions(Query *query, RangeTblEntry *rte, const Query *from)
+{
+#if PG_VERSION_NUM >= 160000
+	if (rte->perminfoindex == 0)
+		return;
+	query->rteperminfos = lappend(query->rteperminfos,
+								  copyObject(getRTEPermissionInfo(from->rteperminfos, rte)));
+	rte->perminfoindex = list_length(query->rteperminfos);
+#endif
+}
+
 /* Keeps the permission checks of range table entries taken from another query. */
 static inline void
 compat_copy_permissions(Query *query, const Query *from)

@@ -135,6 +135,41 @@ extension_has_table(Oid relid)
 		 get_rel_namespace(relid) == get_namespace_oid(PRIVATE_SCHEMA, true));
 }
 
+/* The tables that are known to be members.  Every query on a lake table opens several. */
+static Oid	known_members[16];
+
+/* Relcache invalidation callback */
+static void
+forget_member(Datum arg, Oid relid)
+{
+	for (int i = 0; i < lengthof(known_members); i++)
+	{
+		if (!OidIsValid(relid) || known_members[i] == relid)
+			known_members[i] = InvalidOid;
+	}
+}
+
+static bool
+is_member(Oid relid)
+{
+	static bool has_callback = false;
+	static int	oldest = 0;
+
+	for (int i = 0; i < lengthof(known_members); i++)
+	{
+		if (known_members[i] == relid)
+			return true;
+	}
+	if (!has_callback)
+		CacheRegisterRelcacheCallback(forget_member, (Datum) 0);
+	has_callback = true;
+	if (getExtensionOfObject(RelationRelationId, relid) != get_extension_oid("lakefdw", false))
+		return false;
+	known_members[oldest] = relid;
+	oldest = (oldest + 1) % lengthof(known_members);
+	return true;
+}
+
 static Relation
 open_member(const char *schema, const char *name, LOCKMODE mode)
 {
@@ -150,8 +185,7 @@ open_member(const char *schema, const char *name, LOCKMODE mode)
 	 * Callers trust the table's columns and contents, but the owner of the
 	 * schema can rename it and create another table under the same name.
 	 */
-	if (getExtensionOfObject(RelationRelationId, relid) !=
-		get_extension_oid("lakefdw", false))
+	if (!is_member(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("table \"%s.%s\" is not a member of extension \"lakefdw\"",
@@ -237,7 +271,7 @@ delete_unpublished(Relation rel, ItemPointer tid, bool wait)
 		if (wait)
 			simple_heap_delete(rel, tid);
 		else
-			is_deleted = compat_try_delete(rel, tid, InvalidSnapshot);
+			is_deleted = compat_try_delete(rel, tid, InvalidSnapshot, false);
 	}
 	PG_FINALLY();
 	{

@@ -71,8 +71,8 @@ internal_expression(QueryScope *scope, Node *expression)
 	return psprintf("$%d", list_length(scope->expressions));
 }
 
-char *
-internal_compare(QueryScope *scope, Node *left, StrategyNumber strategy, Node *right)
+Node *
+internal_comparison(Node *left, StrategyNumber strategy, Node *right, Oid collation)
 {
 	const TypeCacheEntry *type = lookup_type_cache(exprType(left), TYPECACHE_BTREE_OPFAMILY);
 	Oid			input = type->btree_opintype;
@@ -88,9 +88,14 @@ internal_compare(QueryScope *scope, Node *left, StrategyNumber strategy, Node *r
 		left = relabel(left, input);
 		right = relabel(right, input);
 	}
-	return internal_expression(scope,
-							   (Node *) make_opclause(operator, BOOLOID, false, (Expr *) left,
-													  (Expr *) right, InvalidOid, InvalidOid));
+	return (Node *) make_opclause(operator, BOOLOID, false, (Expr *) left, (Expr *) right,
+								  InvalidOid, collation);
+}
+
+char *
+internal_compare(QueryScope *scope, Node *left, StrategyNumber strategy, Node *right)
+{
+	return internal_expression(scope, internal_comparison(left, strategy, right, InvalidOid));
 }
 
 /* ---- analysis ---- */
@@ -156,6 +161,7 @@ bind_table(Query *query, RangeTblEntry *rte, AclMode privilege)
 	{
 		.type = T_RangeTblEntry, .rtekind = RTE_RELATION, .relid = rte->relid, .eref = rte->eref
 	};
+	rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
 	rte->rellockmode = privilege == ACL_SELECT ? AccessShareLock : RowExclusiveLock;
 	LockRelationOid(rte->relid, rte->rellockmode);
 	rte->relkind = get_rel_relkind(rte->relid);

@@ -40,6 +40,9 @@ extern char *internal_expression(QueryScope *scope, Node *expression);
 /* Likewise, for a comparison of two values of one type by its default B-tree operator class. */
 extern char *internal_compare(QueryScope *scope, Node *left, StrategyNumber strategy, Node *right);
 
+/* Returns such a comparison itself.  Raises 42883 if the type has no ordering. */
+extern Node *internal_comparison(Node *left, StrategyNumber strategy, Node *right, Oid collation);
+
 /*
  * Analyzes a SELECT whose columns have the listed types (OIDs), or domains over them.  Raises
  * 42804 if they do not.
@@ -54,6 +57,9 @@ extern Query *internal_delete(QueryScope *scope, Oid relid, const char *conditio
  * columns.  Raises 42804.
  */
 extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
+
+/* The enrname, otherwise unused, of a table's entry that stands only for the rows stored there */
+#define INTERNAL_ENTRY_NAME "own rows"
 
 #define INTERNAL_QUERY_TEXT "<internal query of lakefdw>"
 

@@ -188,6 +188,18 @@ scan_guarded_value(void *arg, Expr *expr, Datum *value, bool *is_null)
 	return evaluate_early(arg, expr, true, value, is_null);
 }
 
+PushScope
+scan_push_scope(LakeScan *scan)
+{
+	return (PushScope)
+	{
+		.varno = scan->feed != NULL ? INDEX_VAR : ((Scan *) scan->node->ss.ps.plan)->scanrelid,
+			.value = scan_value,
+			.value_arg = scan,
+			.guarded_value = scan_guarded_value
+	};
+}
+
 bool
 scan_collect_parameters(Node *node, void *arg)
 {
@@ -207,18 +219,11 @@ static PushResult
 translate_qual(LakeScan *scan, LakeArena *arena, Expr *clause, bool may_widen,
 			   Predicate **predicate)
 {
-	PushScope	scope = {
-		.arena = arena,
-		.relation = scan->feed != NULL ? scan_feed_relation(scan) :
-		scan->version.relation,
-		.varno = scan->feed != NULL ? INDEX_VAR :
-		((Scan *) scan->node->ss.ps.plan)->scanrelid,
-		.value = scan_value,
-		.value_arg = scan,
-		.guarded_value = scan_guarded_value,
-		.may_widen = may_widen,
-	};
+	PushScope	scope = scan_push_scope(scan);
 
+	scope.arena = arena;
+	scope.relation = scan->feed != NULL ? scan_feed_relation(scan) : scan->version.relation;
+	scope.may_widen = may_widen;
 	return pushdown_qual(&scope, clause, predicate);
 }
 
@@ -671,7 +676,9 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	/* Invariant 2 */
 	Assert(!scan->binding.is_bound);
 	relation = lake_relation_open(scan_relid(scan), &options);
-	privilege_check_rows(relation->relid, compat_scan_user(scan->node));
+	/* ReplicaScanHooks.begin has made this check, if it applies. */
+	if (scan->replica == NULL)
+		privilege_check_rows(relation->relid, compat_scan_user(scan->node));
 	if (!IsParallelWorker())
 		replica_report_time(relation, relation->snapshot, &relation->selector);
 	pin_note_scan(relation->key);

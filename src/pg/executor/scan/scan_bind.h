@@ -6,6 +6,7 @@
 #define LAKE_SCAN_BIND_H
 
 #include "pg/executor/scan/scan_state.h"
+#include "pg/pushdown/push_scope.h"
 #include "table/format.h"
 #include "table/handle.h"
 
@@ -76,6 +77,9 @@ extern void scan_rebind_columns(LakeScan *scan);
  */
 extern const Predicate *scan_translate_quals(LakeScan *scan, MemoryContext context,
 											 bool varying, const LakeSchema *fields);
+
+/* Returns a scope that evaluates the literals of the scan's quals.  It has no arena or relation. */
+extern PushScope scan_push_scope(LakeScan *scan);
 
 /* Frees the predicate, columns, files, reader and cache, but keeps counters. */
 extern void scan_unbind(LakeScan *scan);

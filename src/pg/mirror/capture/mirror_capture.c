@@ -26,8 +26,10 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/mirror_objects.h"
+#include "pg/ddl/ddl_definition.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
@@ -364,6 +366,20 @@ capture_row(const TriggerData *data)
 	table_close(queue, NoLock);
 }
 
+/* TRUNCATE would leave the cold rows of a transparent table. */
+static void
+check_truncate(const Mirror *mirror)
+{
+	if (mirror_is_transparent(mirror) && mirror_has_cold_rows(mirror) &&
+		refresh_count_cold_rows(mirror, &(QueryScope) {0}, "true LIMIT 1") > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot truncate table \"%s\" because it has cold rows",
+					   get_rel_name(mirror->source)),
+				errhint("First delete them through the mirror %s.",
+						ddl_quoted_name(mirror->target)));
+}
+
 /* The function of a source's triggers */
 Datum
 lakefdw_mirror_change(PG_FUNCTION_ARGS)
@@ -384,6 +400,8 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	{
 		/* The check of a replicated transaction needs the source's rows. */
 		late_rows_check(0);
+		if (RelationGetRelid(data->tg_relation) == mirror->source)
+			check_truncate(mirror);
 		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}

@@ -285,7 +285,7 @@ lock_doomed(const Node *statement, Oid source)
 
 	if (seen == NULL)
 		return NULL;
-	LockRelationOid(seen->target, AccessExclusiveLock);
+	mirror_lock_exclusively(seen);
 
 	/* Queries and the command itself lock a parent before its partitions. */
 	if (get_rel_relispartition(source))

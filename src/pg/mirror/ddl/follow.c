@@ -58,6 +58,7 @@
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/mirror/tiering/subscription.h"
+#include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -171,7 +172,10 @@ partition_moved(const Command *command, Oid parent, Oid child)
 	if (type == AT_DetachPartition && !list_member_oid(command->leaving, child))
 		child_vanished(list_make1_oid(parent));
 	if (type == AT_AttachPartition)
+	{
 		subscription_check_partition(child);
+		transparency_check_parents(child);
+	}
 	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
 		if (type == AT_AttachPartition)
@@ -287,6 +291,7 @@ relation_changed(Oid relid, const Command *command)
 
 	if (IsA(command->statement, AlterTableStmt))
 		follow_set_expression(relid, (AlterTableStmt *) command->statement);
+	transparency_check_parents(relid);
 	foreach_oid(parent, relation_parents(relid, NULL))
 	{
 		if (get_rel_relispartition(relid))
@@ -500,7 +505,8 @@ after_command(const Command *command)
 	else if (partition_clause(statement) != NULL)
 	{
 		Oid			parent = ddl_event_target();
-		bool		is_followed = mirrors_containing(parent) != NIL || subscription_covers(parent);
+		bool		is_followed = mirrors_containing(parent) != NIL ||
+			subscription_covers(parent) || transparency_is_in_use();
 		List	   *before = is_followed ? relation_children(parent, command->before) : NIL;
 		List	   *after = is_followed ? relation_children(parent, NULL) : NIL;
 

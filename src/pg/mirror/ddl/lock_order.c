@@ -33,7 +33,7 @@ lock_order_lock_targets(Oid relid)
 
 		if (mirror == NULL)
 			continue;
-		LockRelationOid(mirror->target, AccessExclusiveLock);
+		mirror_lock_exclusively(mirror);
 
 		/* The command that we have waited for may have replaced the queue. */
 		mirrors = lappend(mirrors, mirror_of_source(member));
@@ -129,7 +129,7 @@ lock_order_prepare(const Node *statement)
 		foreach_ptr(const Mirror, mirror, mirrors_containing(OidIsValid(table) ? table : relid))
 		{
 			if (has_privs_of_role(GetUserId(), mirror->owner))
-				LockRelationOid(mirror->target, AccessExclusiveLock);
+				mirror_lock_exclusively(mirror);
 		}
 	}
 }

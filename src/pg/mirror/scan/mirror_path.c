@@ -10,17 +10,27 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "nodes/extensible.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paramassign.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/plancat.h"
 #include "optimizer/restrictinfo.h"
+#include "parser/parsetree.h"
 #include "storage/bufmgr.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
 
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/scan/lake_exclusion.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/queue_scan.h"
+#include "pg/mirror/scan/scan_mirror.h"
+#include "pg/mirror/transparency.h"
+#include "pg/pushdown/evaluation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 
 /* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
@@ -36,28 +46,112 @@ typedef struct ReplicaPlan
 	double		queued_rows;
 } ReplicaPlan;
 
+static MirrorUse
+find_use(PlannerInfo *root, const RelOptInfo *rel, const LakePlan *plan)
+{
+	const RangeTblEntry *rte = planner_rt_fetch(rel->relid, root);
+
+	if (!replica_is_read_for_source(rte))
+		return plan->replaces_source ? MIRROR_USE_INSTEAD : MIRROR_USE_NAMED;
+	return strcmp(rte->enrname, REPLICA_OLD_ROWS) == 0 ? MIRROR_USE_OLD_ROWS : MIRROR_USE_ALL_ROWS;
+}
+
+/* Would the quals exclude the old rows of a transparent table, if the query started now? */
+static bool
+probably_excludes_old_rows(PlannerInfo *root, const RelOptInfo *rel, const Mirror *mirror)
+{
+	Snapshot	snapshot = ActiveSnapshotSet() ? GetActiveSnapshot() : GetTransactionSnapshot();
+	Boundary	boundary = transparency_boundary(mirror, snapshot);
+	Node	   *quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
+	PushScope	constants = {.varno = rel->relid, .value = pushdown_constant};
+
+	quals = evaluation_estimate(root, quals);
+	return lake_is_excluded(mirror, &boundary, (List *) quals, constants);
+}
+
+/* Does a qual equate a column of the relation with a value that is the same for all rows? */
+static bool
+has_equality(const RelOptInfo *rel, AttrNumber attnum)
+{
+	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
+	{
+		const OpExpr *qual = (const OpExpr *) info->clause;
+
+		if (!is_opclause(qual) || list_length(qual->args) != 2 ||
+			get_oprrest(qual->opno) != F_EQSEL)
+			continue;
+		for (int side = 0; side < 2; side++)
+		{
+			const Var  *column = (const Var *) strip_implicit_coercions(list_nth(qual->args, side));
+
+			if (IsA(column, Var) && column->varattno == attnum &&
+				is_pseudo_constant_clause(list_nth(qual->args, 1 - side)))
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Do the quals give the source's key?  The mirror's key also has the tiering column. */
+static bool
+is_lookup_by_key(const RelOptInfo *rel, const Mirror *mirror)
+{
+	List	   *key = mirror->has_key ? mirror_columns(mirror->queue) : NIL;
+
+	if (list_length(key) > 1)
+		key = list_delete(key, makeString(pstrdup(mirror->tiering_column)));
+	foreach_node(String, name, key)
+	{
+		if (!has_equality(rel, get_attnum(mirror->target, name->sval)))
+			return false;
+	}
+	return key != NIL;
+}
+
+/*
+ * Prepares the scan of a transparent table's old rows.  If it will return at most one, the lake
+ * table is not opened for estimates, which could not improve the plan.  The source's own scan
+ * returns most of the queued rows.
+ */
+static void
+prepare_old_rows(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan, const Mirror *mirror)
+{
+	plan->need = NEED_POSSIBLE;
+	plan->is_unavailable = is_lookup_by_key(rel, mirror) ||
+		probably_excludes_old_rows(root, rel, mirror);
+	if (plan->is_unavailable)
+		rel->tuples = rel->pages = 0;
+}
+
 void
 mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 {
 	const LakeTableOptions *options = plan->relation->options;
 	const MirrorWriter *writer = mirror_writer_of(plan->relation->relid);
+	MirrorUse	use = find_use(root, rel, plan);
 	const Mirror *mirror;
 	Relation	queue;
 	BlockNumber pages;
 	double		visible_fraction;
 
 	/* A change of cold rows fails if the source's half returns a row to it. */
-	if (!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
-		(bms_is_member(rel->relid, root->all_result_relids) &&
-		 (mirror_tiering_column(plan->relation->relid) == NULL ||
-		  root->parse->mergeActionList != NIL)) ||
-		(writer != NULL && !writer->reads_cold_rows) ||
-		mirror_get(plan->relation->relid)->phase == MIRROR_DETACHED)
+	if (!replica_is_read_for_source(planner_rt_fetch(rel->relid, root)) &&
+		(!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
+		 (bms_is_member(rel->relid, root->all_result_relids) &&
+		  (mirror_tiering_column(plan->relation->relid) == NULL ||
+		   root->parse->mergeActionList != NIL)) ||
+		 (writer != NULL && !writer->reads_cold_rows) ||
+		 mirror_get(plan->relation->relid)->phase == MIRROR_DETACHED))
 		return;
 	mirror = mirror_of_target(plan->relation->relid);
 	plan->replica = palloc(sizeof *plan->replica);
 	*plan->replica = (ReplicaPlan) {mirror->has_key, assign_special_exec_param(root)};
-	plan->replica_private = list_make2_int(plan->replica->param, plan->replaces_source);
+	plan->replica_private = list_make2_int(plan->replica->param, use);
+	if (use == MIRROR_USE_OLD_ROWS)
+	{
+		prepare_old_rows(root, rel, plan, mirror);
+		return;
+	}
 
 	/* The source can stand in for a lake table that cannot be opened. */
 	plan->need = NEED_PROBABLE;

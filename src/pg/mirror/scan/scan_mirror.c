@@ -19,6 +19,9 @@
  *
  * 5. The source is read later, and locks do not stop this session's own commands.  The scan keeps
  * the queue open, so that a cursor prevents them from dropping it or from ignoring its snapshot.
+ *
+ * 6. For a transparent table, a qual selects the rows below the boundary, so later entries of the
+ * queue do not matter.  If other quals exclude those rows, neither table is opened.
  */
 #include "postgres.h"
 
@@ -34,12 +37,15 @@
 #include "pg/config/selector.h"
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_member.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/scan/lake_exclusion.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/tiering/attach.h"
+#include "pg/mirror/transparency.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
@@ -153,10 +159,16 @@ load_keys(LakeScan *scan, bool may_stop)
 	TupleTableSlot *unpacked = mirror_queue_slot(queue);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);
 	MemoryContext caller = MemoryContextSwitchTo(scan->cursor.context);
+	const Boundary *boundary = &scan->replica->boundary;
+	AttrNumber	time = scan->replica->use != MIRROR_USE_OLD_ROWS ? InvalidAttrNumber :
+		get_attnum(RelationGetRelid(queue), boundary->column);
 	bool		fits = true;
 
 	while (fits && table_scan_getnextslot(entries, ForwardScanDirection, entry))
 	{
+		if (time != InvalidAttrNumber &&
+			!boundary_row_is_in(boundary, entry, time, (TimeSpan) {DT_NOBEGIN, boundary->value}))
+			continue;
 		add_key(&loader, mirror_queue_unpack(entry, unpacked));
 		if (row_buffer_count(loader.rows) < BATCH_MAX_ROWS)
 			continue;
@@ -332,6 +344,19 @@ needs_only_source(const LakeScan *scan, const MirrorState *state)
 		state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;
 }
 
+/* Does the query see an entry of the queue for a row that the scan may have to return? */
+static bool
+has_queued_rows(const LakeScan *scan)
+{
+	const ReplicaScan *self = scan->replica;
+	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
+
+	if (self->use == MIRROR_USE_OLD_ROWS)
+		return mirror_queue_has_span(self->mirror, &self->boundary,
+									 (TimeSpan) {DT_NOBEGIN, self->boundary.value}, snapshot);
+	return mirror_queue_count(self->mirror, snapshot, 1) > 0;
+}
+
 /* Replaces divide_rows() for a tiered mirror, which cannot do without its lake table. */
 static SourceRows
 divide_tiered_rows(LakeScan *scan)
@@ -342,7 +367,8 @@ divide_tiered_rows(LakeScan *scan)
 	MirrorState state = mirror_state_read(mirror->target, snapshot);
 	bool		is_target = is_target_scan(scan);
 	const MirrorWriter *writer = mirror_writer_of(mirror->target);
-	bool		is_cold_only = writer != NULL && writer->reads_cold_rows;
+	bool		is_cold_only = (writer != NULL && writer->reads_cold_rows) ||
+		(is_target && mirror->is_transparent);
 	LakeRelation *relation;
 	MirrorVersion version;
 	SourceRows	rows = SOURCE_ALL_ROWS;
@@ -368,8 +394,7 @@ divide_tiered_rows(LakeScan *scan)
 	if (follows_leader(scan) ||
 		(!is_target && !is_cold_only && version.match == VERSION_MATCHES &&
 		 !binding_lacks_fields(relation) && queue_is_complete(mirror, snapshot)))
-		rows = !scan->explain_only && mirror_queue_count(mirror, snapshot, 1) == 0 ?
-			SOURCE_NO_ROWS : SOURCE_QUEUED_ROWS;
+		rows = scan->explain_only || has_queued_rows(scan) ? SOURCE_QUEUED_ROWS : SOURCE_NO_ROWS;
 	if (rows == SOURCE_ALL_ROWS)
 		scan->restriction = boundary_predicate(&self->boundary, relation);
 	if (scan->explain_only || rows == SOURCE_NO_ROWS)
@@ -427,6 +452,74 @@ begin_for_source(LakeScan *scan)
 		scan->startup.is_postponed = true;
 }
 
+/* Do the scan's quals exclude all rows below the boundary, whatever a rescan may bring? */
+static bool
+excludes_old_rows(LakeScan *scan)
+{
+	const ReplicaScan *self = scan->replica;
+	List	   *quals = NIL;
+	bool		is_excluded;
+
+	/*
+	 * Only the lake table can tell whether a restore has left out the
+	 * boundary.
+	 */
+	if (self->mirror->phase == MIRROR_SCHEMA_ONLY)
+		return false;
+	foreach_ptr(Expr, qual, ((ForeignScan *) scan->node->ss.ps.plan)->fdw_exprs)
+	{
+		Bitmapset  *parameters = NULL;
+
+		(void) scan_collect_parameters((Node *) qual, &parameters);
+		if (parameters != NULL)
+			continue;
+		quals = lappend(quals, scan_has_members(scan) ? scan_table_expression(scan, qual) : qual);
+	}
+
+	/*
+	 * One of the quals keeps the boundary that it finds under the active
+	 * snapshot.
+	 */
+	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
+	is_excluded = lake_is_excluded(self->mirror, &self->boundary, quals, scan_push_scope(scan));
+	PopActiveSnapshot();
+	return is_excluded;
+}
+
+/*
+ * Opens a mirror for its transparent source, which the query has named.  Another version could
+ * show rows that have been erased.
+ */
+static void
+begin_transparent(LakeScan *scan)
+{
+	static const LakeSelector current = {LAKE_SELECT_CURRENT};
+	ReplicaScan *self = scan->replica;
+
+	self->mirror = mirror_get(scan_relid(scan));
+	if (self->mirror == NULL || !mirror_is_transparent(self->mirror))
+		elog(ERROR, "table is no longer transparent");
+	self->boundary = transparency_boundary(self->mirror, scan->node->ss.ps.state->es_snapshot);
+	if (self->use == MIRROR_USE_OLD_ROWS && excludes_old_rows(scan))
+	{
+		scan->startup.is_postponed = true;
+		set_decision(scan, SOURCE_NO_ROWS);
+		return;
+	}
+	self->mirror = mirror_of_target(scan_relid(scan));
+	self->queue = table_open(self->mirror->queue, NoLock);
+	scan->mapping.oid = self->mirror->owner;
+	scan->startup.leader_selector = &current;
+
+	/*
+	 * The decision needs the lake table, so a failure to open it cannot be
+	 * ignored.
+	 */
+	scan->startup.is_postponed = true;
+	if (!IsParallelWorker())
+		(void) scan_mirror_decide(scan);
+}
+
 /* Do the settings select another version than main, to which the queue does not apply? */
 static bool
 is_redirected(LakeScan *scan)
@@ -449,13 +542,20 @@ scan_mirror_begin(LakeScan *scan)
 	EState	   *estate = scan->node->ss.ps.state;
 	List	   *param = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
 								 LAKE_PRIVATE_REPLICA);
-	bool		replaces_source = lsecond_int(param);
+	MirrorUse	use = lsecond_int(param);
+	bool		replaces_source = use == MIRROR_USE_INSTEAD;
 	Oid			relid = scan_relid(scan);
 	MirrorState state;
 
-	privilege_check_rows(relid, compat_scan_user(scan->node));
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->replica = palloc0(sizeof *scan->replica);
+	scan->replica->use = use;
+	if (use == MIRROR_USE_OLD_ROWS || use == MIRROR_USE_ALL_ROWS)
+	{
+		begin_transparent(scan);
+		return;
+	}
+	privilege_check_rows(relid, compat_scan_user(scan->node));
 	if (!replaces_source && is_redirected(scan))
 		set_decision(scan, SOURCE_NO_ROWS);
 	else

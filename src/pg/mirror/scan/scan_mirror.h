@@ -8,6 +8,15 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
 
+/* Why does a query read a mirror? */
+typedef enum MirrorUse
+{
+	MIRROR_USE_NAMED,
+	MIRROR_USE_INSTEAD,			/* of its source; see source_path.c */
+	MIRROR_USE_OLD_ROWS,		/* of a transparent table */
+	MIRROR_USE_ALL_ROWS			/* likewise */
+} MirrorUse;
+
 /* Which rows of the source complete those that a scan returns from the lake? */
 typedef enum SourceRows
 {
@@ -20,7 +29,8 @@ typedef enum SourceRows
 typedef struct ReplicaScan
 {
 	const Mirror *mirror;		/* NULL if an old version is read */
-	Relation	queue;			/* open if there is a mirror */
+	MirrorUse	use;
+	Relation	queue;			/* open if the mirror is read */
 	bool		is_decided;
 	SourceRows	source_rows;
 	int64		key_count;
@@ -42,12 +52,17 @@ extern void scan_mirror_end(LakeScan *scan);
  */
 extern SourceRows scan_mirror_decide(LakeScan *scan);
 
-/* Does the scan return no rows, because its mirror's source supplies them all? */
+/*
+ * Does the scan return no rows, because its mirror's source supplies them all, or none is wanted?
+ */
 static inline bool
 scan_is_bypassed(LakeScan *scan)
 {
-	return scan->replica != NULL && scan_mirror_decide(scan) == SOURCE_ALL_ROWS &&
-		scan->restriction == NULL;
+	if (scan->replica == NULL)
+		return false;
+	if (scan_mirror_decide(scan) == SOURCE_ALL_ROWS)
+		return scan->restriction == NULL;
+	return scan->replica->use == MIRROR_USE_OLD_ROWS && scan->replica->queue == NULL;
 }
 
 /* The number of such scans so far.  A query that has one must use no workers. */

@@ -40,6 +40,7 @@
 #include "pg/mirror/tiering/attach.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/set_tiering.h"
+#include "pg/mirror/transparency.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/privilege.h"
@@ -319,6 +320,8 @@ register_source(Mirror *mirror, Oid source, const char *column)
 			   _("Alter one of the tables so that they match.  Before you alter a mirror that has a source, call lake.drop_mirror()."));
 	tiering_set_policy(mirror, column, mirror->keep_local, mirror->keep_lake, mirror->time_zone);
 	mirror_check_tiering_key(mirror, false);
+	if (mirror->is_transparent)
+		transparency_check_new(mirror);
 
 	/*
 	 * A restore can have left triggers, and the label of a detached mirror

@@ -13,6 +13,9 @@
  * 4. DROP ignores snapshots, so it waits until none would read the partition's rows.
  *
  * 5. Locks precede the snapshot, which would not show that a partition attached later is stale.
+ *
+ * 6. The rows of a transparent table are marked as moved to another partition.  A statement whose
+ * snapshot still sees one then fails with 40001, instead of taking it for deleted.
  */
 #include "postgres.h"
 
@@ -240,7 +243,8 @@ delete_collected_rows(Eviction *self)
 		CHECK_FOR_INTERRUPTS();
 		if (rel == NULL)
 			rel = open_leaf(self, self->tables[i]);
-		if (compat_try_delete(rel, &self->tids[i], GetActiveSnapshot()))
+		if (compat_try_delete(rel, &self->tids[i], GetActiveSnapshot(),
+							  self->mirror->is_transparent))
 		{
 			self->has_progress = true;
 			self->state.tiering.boundary = Max(self->state.tiering.boundary,
@@ -326,6 +330,13 @@ evict_rows(Eviction *self, Timestamp limit)
 		return;
 	delete_collected_rows(self);
 	self->state.tiering.refresh = self->state.refresh;
+
+	/*
+	 * Every reader can find the boundary, which must not tell the time of a
+	 * hidden row.
+	 */
+	if (mirror->is_transparent)
+		self->state.tiering.boundary = Max(self->state.tiering.boundary, limit);
 	if (self->has_progress)
 		mirror_state_set_tiering(mirror->target, &self->state.tiering);
 }

@@ -149,6 +149,7 @@ recall_cold_rows(const Mirror *mirror)
 				errdetail("They have values in column \"%s\", which the source lacks.",
 						  strVal(linitial(dropped))),
 				errhint("Copy the values that you need, and drop that column from the mirror with ALTER TABLE."));
+	mirror_lock_exclusively(mirror);
 	lock_table(mirror->target);
 	foreach_oid(relid, mirror_source_tables(mirror->source, AccessExclusiveLock))
 		lock_table(relid);

@@ -24,6 +24,8 @@
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/recall.h"
 #include "pg/mirror/tiering/set_tiering.h"
+#include "pg/mirror/tiering/tiering_choice.h"
+#include "pg/mirror/transparency.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/audit.h"
 #include "pg/util/runtime_pg.h"
@@ -38,7 +40,8 @@ enum
 	ARG_COLUMN,
 	ARG_KEEP_LOCAL,
 	ARG_KEEP_LAKE,
-	ARG_RESET
+	ARG_RESET,
+	ARG_TRANSPARENT				/* missing in version 0.9.0 */
 };
 
 /* With more entries, a list of their keys might not be hashed. */
@@ -173,7 +176,7 @@ begin_tiering(Mirror *mirror)
 	(void) mirror_writer_check_database(relation);
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
 		definition_change_add(relation, &evolution);
-	LockRelationOid(mirror->target, AccessExclusiveLock);
+	mirror_lock_exclusively(mirror);
 	mirror->phase = MIRROR_TIERED;
 	record_tiering(mirror);
 	if (get_attnum(mirror->queue, column) == InvalidAttrNumber)
@@ -232,15 +235,16 @@ finish_restore(Mirror *mirror)
 	return mirror_get(mirror->target);
 }
 
+/* Returns the mirror that the first argument names, locked by refresh_lock() or its like. */
 static Mirror *
-lock_argument(FunctionCallInfo fcinfo, const char *function)
+lock_argument(FunctionCallInfo fcinfo, const char *function, Mirror *(*lock) (Oid target))
 {
 	Mirror	   *mirror;
 
 	change_check_command(function);
 	arguments_require(fcinfo, 1);
 	do
-		mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(ARG_SOURCE))->target);
+		mirror = lock(mirror_of_argument(PG_GETARG_OID(ARG_SOURCE))->target);
 	while (mirror == NULL);
 	return mirror;
 }
@@ -275,13 +279,20 @@ reset_policy(FunctionCallInfo fcinfo, Mirror *policy)
 	return count;
 }
 
+static bool
+has_transparent_argument(FunctionCallInfo fcinfo)
+{
+	return PG_NARGS() > ARG_TRANSPARENT && !PG_ARGISNULL(ARG_TRANSPARENT);
+}
+
 /* Merges the arguments into the mirror's policy.  What they leave null stays as it is. */
 static void
 change_policy(FunctionCallInfo fcinfo, Mirror *mirror)
 {
 	Mirror		policy = *mirror;
 	int			changes = reset_policy(fcinfo, &policy) +
-		!PG_ARGISNULL(ARG_KEEP_LOCAL) + !PG_ARGISNULL(ARG_KEEP_LAKE);
+		!PG_ARGISNULL(ARG_KEEP_LOCAL) + !PG_ARGISNULL(ARG_KEEP_LAKE) +
+		has_transparent_argument(fcinfo);
 
 	/* In version 0.8.0, a null column moved the cold rows back. */
 	if (PG_ARGISNULL(ARG_COLUMN) && (changes == 0 || policy.tiering_column == NULL))
@@ -300,26 +311,49 @@ change_policy(FunctionCallInfo fcinfo, Mirror *mirror)
 					   policy.time_zone);
 }
 
+/*
+ * Applies the argument "transparent" to a policy.  is_first says that rows will now begin to move.
+ */
+static void
+choose_transparency(FunctionCallInfo fcinfo, Mirror *mirror, bool is_first)
+{
+	bool		was_transparent = mirror->is_transparent;
+
+	if (has_transparent_argument(fcinfo))
+		mirror->is_transparent = PG_GETARG_BOOL(ARG_TRANSPARENT);
+	else if (is_first && !was_transparent)
+		tiering_require_choice(mirror->source, PG_NARGS() > ARG_TRANSPARENT ? ERROR : WARNING);
+	if (!mirror->is_transparent || was_transparent)
+		return;
+	transparency_check_new(mirror);
+	ereport(NOTICE,
+			errmsg("statements that might need cold rows of table \"%s\" will fail while the lake is unreachable",
+				   get_rel_name(mirror->source)));
+}
+
 /* Move the cold rows of a mirrored table back, and return their number. */
 Datum
 lakefdw_stop_tiering(PG_FUNCTION_ARGS)
 {
-	Mirror	   *mirror = lock_argument(fcinfo, "lake.stop_tiering()");
+	Mirror	   *mirror = lock_argument(fcinfo, "lake.stop_tiering()", refresh_lock);
 
 	PG_RETURN_INT64(mirror->tiering_column != NULL ? end_tiering(mirror) : 0);
 }
 
-/* Set, change or suspend the tiering of a mirrored table.  Refreshes then move the rows. */
-Datum
-lakefdw_set_tiering(PG_FUNCTION_ARGS)
+/* Stores the policy that the arguments of lake.set_tiering() describe, and returns its effect. */
+static EvictionForecast
+store_policy(FunctionCallInfo fcinfo)
 {
-	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()");
+	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()", refresh_lock);
 	bool		was_tiered = mirror->tiering_column != NULL;
+	bool		is_first = mirror->keep_local == NULL && !PG_ARGISNULL(ARG_KEEP_LOCAL) &&
+		!mirror_has_cold_rows(mirror);
 	MirrorState state;
 	EvictionForecast rows;
 
 	mirror = finish_restore(mirror);
 	change_policy(fcinfo, mirror);
+	choose_transparency(fcinfo, mirror, is_first);
 	if (mirror->keep_local != NULL)
 		audit_access(mirror->source, ACL_DELETE);
 	if (mirror->keep_lake != NULL)
@@ -337,10 +371,51 @@ lakefdw_set_tiering(PG_FUNCTION_ARGS)
 		PopActiveSnapshot();
 	}
 	mirror_store(mirror);
+
+	/* Only now is the source locked against getting a parent. */
+	transparency_check_parents(mirror->source);
+	if (is_first)
+		tiering_warn_of_constraints(mirror->source);
 	state = mirror_state_read(mirror->target, NULL);
 	state.tiering.resume_at = state.tiering.expired_at = 0;
 	if (state.is_tiered)
 		mirror_state_set_tiering(mirror->target, &state.tiering);
+	return rows;
+}
+
+static bool
+only_ends_transparency(FunctionCallInfo fcinfo)
+{
+	return has_transparent_argument(fcinfo) && !PG_GETARG_BOOL(ARG_TRANSPARENT) &&
+		PG_ARGISNULL(ARG_COLUMN) && PG_ARGISNULL(ARG_KEEP_LOCAL) && PG_ARGISNULL(ARG_KEEP_LAKE) &&
+		(PG_ARGISNULL(ARG_RESET) || ARR_NDIM(PG_GETARG_ARRAYTYPE_P(ARG_RESET)) == 0);
+}
+
+/* This is the way out if the lake is unreachable or the mirror is damaged, so it needs neither. */
+static void
+end_transparency(FunctionCallInfo fcinfo)
+{
+	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()", refresh_lock_target);
+
+	mirror_check_not_nested();
+	if (!mirror->is_transparent)
+		return;
+	mirror->is_transparent = false;
+	mirror_store(mirror);
+}
+
+/* Set, change or suspend the tiering of a mirrored table.  Refreshes then move the rows. */
+Datum
+lakefdw_set_tiering(PG_FUNCTION_ARGS)
+{
+	EvictionForecast rows;
+
+	if (only_ends_transparency(fcinfo))
+	{
+		end_transparency(fcinfo);
+		return inspect_row(fcinfo, (Datum[]) {0, 0}, (bool[]) {true, true});
+	}
+	rows = store_policy(fcinfo);
 	return inspect_row(fcinfo, (Datum[]) {Int64GetDatum(rows.moved), Int64GetDatum(rows.deleted)},
 					   (bool[]) {false, false});
 }

@@ -1,0 +1,215 @@
+-- Queries on a transparent table return its hot and cold rows, under its own privileges and policies.
+\getenv srcdir PG_ABS_SRCDIR
+\set test transparent
+\set ECHO none
+\i :srcdir/sql/include/transparent.psql
+\set ECHO all
+SELECT source, transparent FROM lake.mirrors WHERE source::text IN ('events', 'parted') ORDER BY 1;
+SELECT count(*), (SELECT count(*) FROM ONLY events), (SELECT count(*) FROM parted), to_regclass('parted_old')
+FROM events;
+
+-- Late rows, rows without a time, and changes that are still queued
+CREATE PROCEDURE on_both(statement text) LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format(statement, 'transparent');
+  EXECUTE format(statement, 'transparent_twin');
+END $$;
+CALL on_both($$INSERT INTO %s.events (id, at) VALUES (41, ago(500)), (42, NULL), (43, '-infinity'), (44, ago(400))$$);
+CALL on_both('UPDATE %s.events SET at = ago(300) WHERE id = 1');
+CALL on_both('DELETE FROM %s.events WHERE id IN (2, 44)');
+
+CREATE TABLE queries (query text);
+INSERT INTO queries VALUES ('TABLE events'), ('TABLE parted'), ('SELECT FROM events'),
+  ('SELECT e FROM events e'), ('SELECT to_jsonb(p) FROM parted p'),
+  ('SELECT t.id, e FROM tenants t LEFT JOIN events e ON e.tenant = t.id'),
+  ('SELECT * FROM events FULL JOIN parted USING (id, tenant)'),
+  ('SELECT * FROM events GROUP BY id'), ('SELECT count(*), sum(id), min(at) FROM events'),
+  ('SELECT DISTINCT tenant FROM parted'), ('SELECT min(id) FROM events'),
+  ('SELECT state, sum(amount), max(code) FROM events GROUP BY ROLLUP (state)'),
+  ('SELECT id FROM events WHERE at IS NOT NULL ORDER BY at LIMIT 3'),
+  ('SELECT id FROM events WHERE at IS NULL OR at = ''-infinity'''),
+  ('SELECT id FROM events WHERE code = ''c33'' OR amount = 3'),
+  ('SELECT id FROM events WHERE at >= current_date - 30'),
+  ('SELECT id FROM parted WHERE at < now() - interval ''150 days'''),
+  ('SELECT (SELECT count(*) FROM events e WHERE e.tenant = t.id) FROM tenants t'),
+  ('SELECT * FROM tenants t, LATERAL (SELECT min(at) FROM parted WHERE tenant = t.id) s'),
+  ('SELECT id FROM events a WHERE NOT EXISTS (SELECT FROM events b WHERE b.id = a.id + 1)'),
+  ('WITH RECURSIVE r AS (SELECT 15 AS id UNION SELECT e.id FROM r JOIN events e ON e.id = r.id + 1) TABLE r'),
+  ('SELECT id FROM events UNION ALL SELECT id FROM parted'),
+  ('INSERT INTO tenants SELECT id FROM events WHERE id > 3 RETURNING id');
+SELECT query, same(query) FROM queries WHERE same(query) <> 'same';
+CALL lake.refresh_mirrors('events');
+SET lakefdw.enable_vectorized = off;
+SELECT query, same(query) FROM queries WHERE same(query) <> 'same';
+RESET lakefdw.enable_vectorized;
+BEGIN;
+SET LOCAL parallel_setup_cost = 0;
+SET LOCAL parallel_tuple_cost = 0;
+SET LOCAL min_parallel_table_scan_size = 0;
+SELECT count(*), sum(id) FROM events;
+SELECT count(*), sum(id) FROM events WHERE at > ago(30);
+COMMIT;
+
+-- The mirror alone has all rows, and is faster if no condition could use an index.
+CREATE FUNCTION scans_source(query text) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+  plan jsonb;
+BEGIN
+  EXECUTE 'EXPLAIN (FORMAT JSON) ' || query INTO plan;
+  RETURN plan @? '$.** ? (@."Relation Name" == "events")';
+END $$;
+SELECT scans_source('SELECT sum(id) FROM events'), scans_source('SELECT sum(id) FROM events WHERE id > 3'),
+  scans_source('SELECT max(ctid) FROM events');
+
+-- Views, functions of every kind, materialized views and cursors
+CREATE VIEW total AS SELECT sum(id) FROM parted;
+CREATE MATERIALIZED VIEW stored AS TABLE total;
+CREATE FUNCTION inlined(low int = 0) RETURNS SETOF parted STABLE LANGUAGE sql AS 'SELECT * FROM parted WHERE id > low';
+CREATE FUNCTION nested() RETURNS SETOF int STABLE BEGIN ATOMIC SELECT id FROM inlined(); END;
+REFRESH MATERIALIZED VIEW stored;
+SELECT (TABLE total), (TABLE stored), (SELECT sum(id) FROM inlined()), (SELECT sum(n) FROM nested() n);
+PREPARE from_function AS SELECT count(*) FROM inlined();
+EXECUTE from_function;
+CREATE OR REPLACE FUNCTION inlined(low int = 0) RETURNS SETOF parted STABLE LANGUAGE sql AS 'SELECT * FROM parted WHERE id > 30';
+EXECUTE from_function;
+BEGIN;
+DECLARE c SCROLL CURSOR FOR SELECT id FROM parted WHERE id IN (1, 40);
+FETCH ALL FROM c;
+FETCH BACKWARD 2 FROM c;
+COMMIT;
+
+-- These see only the hot rows.
+COPY (SELECT count(*) FROM ONLY events) TO STDOUT;
+\copy events (id) TO PROGRAM 'wc -l'
+SELECT count(*) FROM parted_new;
+SELECT try($$INSERT INTO events (id, at) VALUES (40, now()) ON CONFLICT DO NOTHING RETURNING id$$);
+SELECT try('DELETE FROM tenants WHERE id = 3 RETURNING id');
+BEGIN;
+DELETE FROM ONLY events WHERE tenant = 2;
+DELETE FROM tenants WHERE id = 2;
+SELECT count(*) FROM parted WHERE tenant = 2;
+ROLLBACK;
+CREATE TABLE recent (id int PRIMARY KEY);
+INSERT INTO recent SELECT id FROM parted_new;
+ALTER TABLE parted ADD FOREIGN KEY (id) REFERENCES recent;
+DROP TABLE recent CASCADE;
+
+-- System columns and samples
+SELECT tableoid::regclass, ctid FROM parted WHERE id = 1;
+SELECT ctid FROM parted WHERE id = 40;
+SELECT count(*) FROM events TABLESAMPLE SYSTEM (100);
+
+-- The settings that select a version do not apply.
+SET lakefdw.as_of = '2001-01-01';
+SELECT count(*) FROM parted;
+RESET lakefdw.as_of;
+
+-- A condition on recent times does not need the lake, even in a generic plan.
+PREPARE since (timestamptz) AS SELECT count(*) FROM events WHERE at >= $1;
+SET plan_cache_mode = force_generic_plan;
+EXECUTE since (ago(1000));
+\setenv HERE :here
+\! mv "$HERE" "$HERE.away"
+\c
+SET search_path = transparent;
+SET timezone = 'UTC';
+SET plan_cache_mode = force_generic_plan;
+PREPARE since (timestamptz) AS SELECT count(*) FROM events WHERE at >= $1;
+EXECUTE since (ago(30));
+SELECT try('EXECUTE since (ago(1000))') ~ '^ERROR', try('SELECT id FROM events WHERE id = 3') ~ '^ERROR';
+SELECT try($$SELECT count(*) FROM parted WHERE at BETWEEN now() - interval '9 days' AND now()$$);
+SELECT try($$UPDATE events SET amount = 0 WHERE at::date = current_date - 3 RETURNING id$$);
+BEGIN;
+SELECT * FROM lake.set_tiering('events', transparent => false);
+SELECT id FROM events WHERE id = 3;
+ROLLBACK;
+\! mv "$HERE.away" "$HERE"
+\c
+SET search_path = transparent;
+SET client_min_messages = error;
+
+-- Only the source's privileges count.
+CREATE ROLE regress_transparent_tenant;
+CREATE ROLE regress_transparent_owner;
+GRANT USAGE ON SCHEMA transparent TO PUBLIC;
+GRANT SELECT ON tenants, total TO PUBLIC;
+GRANT SELECT (id, tenant, code) ON events TO regress_transparent_tenant;
+GRANT SELECT ON parted_lake TO regress_transparent_tenant;
+SET ROLE regress_transparent_tenant;
+SELECT try('SELECT count(id) FROM events'), try('SELECT amount FROM events'), try('SELECT e FROM events e'),
+  try('SELECT count(*) FROM events_lake'), try('SELECT count(*) FROM parted'), try('TABLE total');
+RESET ROLE;
+
+-- Policies apply to cold rows before any other condition.
+ALTER TABLE events ENABLE ROW LEVEL SECURITY;
+CREATE POLICY own ON events USING (tenant = current_setting('app.tenant')::int);
+CREATE POLICY named ON events AS RESTRICTIVE
+  USING (EXISTS (SELECT FROM tenants t WHERE t.id = events.tenant AND to_jsonb(events) ->> 'state' = 'new'));
+CREATE FUNCTION peek(id int) RETURNS boolean COST 0.001 LANGUAGE plpgsql AS $$
+BEGIN
+  ASSERT id % 6 = 4, id;
+  RETURN true;
+END $$;
+SET app.tenant = 1;
+SET ROLE regress_transparent_tenant;
+SELECT string_agg(id::text, ' ' ORDER BY id) FROM events WHERE peek(id);
+RESET ROLE;
+GRANT SELECT ON events_lake TO regress_transparent_tenant;
+GRANT USAGE ON FOREIGN SERVER transparent TO regress_transparent_owner;
+ALTER TABLE events OWNER TO regress_transparent_owner, FORCE ROW LEVEL SECURITY;
+SET ROLE regress_transparent_owner;
+SELECT count(*) FROM events;
+SET ROLE regress_transparent_tenant;
+SELECT count(*) FROM events_lake;
+RESET ROLE;
+
+-- DDL is followed, and cached plans follow the choice.
+ALTER TABLE parted ADD note text DEFAULT 'x';
+ALTER TABLE parted RENAME at TO day;
+SELECT note, count(day) FROM parted GROUP BY 1;
+PREPARE counted AS SELECT count(*) FROM parted;
+EXECUTE counted;
+SELECT * FROM lake.set_tiering('parted', transparent => false);
+EXECUTE counted;
+SELECT * FROM lake.set_tiering('parted', transparent => true);
+SELECT * FROM lake.set_tiering('parted', keep_local => '91 days');
+EXECUTE counted;
+
+-- Nothing may take the cold rows away unnoticed.
+SELECT lake.drop_mirror('parted');
+DROP TABLE parted_lake;
+ALTER FOREIGN TABLE parted_lake OPTIONS (DROP transparent);
+ALTER TABLE parted DROP CONSTRAINT parted_pkey;
+CREATE TABLE parent (LIKE parted) PARTITION BY LIST (id);
+ALTER TABLE parent ATTACH PARTITION parted DEFAULT;
+CREATE TABLE ancestor (id int);
+ALTER TABLE events INHERIT ancestor;
+CREATE TABLE child PARTITION OF parent (PRIMARY KEY (id)) DEFAULT;
+CREATE TABLE keyless (day date);
+SELECT FROM unnest('{child, keyless}'::regclass[]) t, lake.mirror(t, 'transparent');
+SELECT lake.set_tiering('child', 'day', transparent => true);
+SELECT lake.set_tiering('keyless', 'day', transparent => true);
+
+-- The choice is required if views or policies would lose rows.  Each key gets a warning.
+SET client_min_messages = warning;
+CREATE TABLE chosen (id int PRIMARY KEY, day date, code text UNIQUE, tenant int REFERENCES tenants);
+CREATE VIEW chosen_view AS TABLE chosen;
+CREATE MATERIALIZED VIEW chosen_count AS SELECT count(*) FROM chosen;
+ALTER TABLE chosen ENABLE ROW LEVEL SECURITY;
+SELECT FROM lake.mirror('chosen', 'transparent');
+SELECT lake.set_tiering('chosen', 'day');
+SELECT lake.set_tiering('chosen', keep_local => '1 day');
+SELECT lake.set_tiering('chosen', keep_local => '1 day', transparent => false);
+SELECT lake.set_tiering('chosen', keep_local => '2 days');
+
+-- The library must be preloaded.
+\c -reuse-previous=on "options='-c session_preload_libraries='"
+SET search_path = transparent;
+SET client_min_messages = error;
+SELECT lake.set_tiering('chosen', transparent => true);
+
+SELECT lake.stop_tiering('parted');
+SELECT count(*), (SELECT count(*) FROM parted_new), (SELECT transparent FROM lake.mirrors WHERE source = 'parted'::regclass) FROM parted;
+DROP SCHEMA transparent, transparent_twin CASCADE;
+DROP OWNED BY regress_transparent_owner, regress_transparent_tenant;
+DROP ROLE regress_transparent_owner, regress_transparent_tenant;

@@ -1,0 +1,281 @@
+/*
+ * Which tables are transparent, and where a query divides their rows.
+ *
+ * Every statement of the server asks the first question, and every statement on such a table asks
+ * the second several times.  So both answers are cached.
+ */
+#include "postgres.h"
+
+#include "access/parallel.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_inherits.h"
+#include "fmgr.h"
+#include "storage/proc.h"
+#include "storage/sinval.h"
+#include "tcop/tcopprot.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#include "pg/ddl/ddl_definition.h"
+#include "pg/mirror/transparency.h"
+#include "pg/util/compat.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_tiering_boundary);
+PG_FUNCTION_INFO_V1(lakefdw_system_column);
+
+/* ---- the tables ---- */
+
+static struct
+{
+	bool		is_valid;
+	Oid			registry;		/* lake_private.mirrors, or InvalidOid */
+	List	   *sources;		/* in CacheMemoryContext */
+	LocalTransactionId loaded_in;
+}			tables;
+
+static bool is_preloaded = false;
+
+/* Relcache invalidation callback.  mirror_store() invalidates the registry if this list changes. */
+static void
+forget_tables(Datum arg, Oid relid)
+{
+	if (!OidIsValid(relid) || !OidIsValid(tables.registry) || relid == tables.registry)
+		tables.is_valid = false;
+}
+
+static void
+load_tables(void)
+{
+	MemoryContext caller;
+	List	   *sources;
+	uint64		invalidations;
+
+	/* A change that is announced during the read would never be noticed. */
+	do
+	{
+		invalidations = SharedInvalidMessageCounter;
+		tables.registry = mirror_registry();
+		sources = OidIsValid(tables.registry) ? mirror_transparent_sources(NULL) : NIL;
+	} while (invalidations != SharedInvalidMessageCounter);
+	list_free(tables.sources);
+	tables.sources = NIL;
+	caller = MemoryContextSwitchTo(CacheMemoryContext);
+	tables.sources = list_copy(sources);
+	MemoryContextSwitchTo(caller);
+	tables.loaded_in = compat_local_xid(MyProc);
+	tables.is_valid = true;
+}
+
+bool
+transparency_is_in_use(void)
+{
+	if (!tables.is_valid)
+		load_tables();
+	return tables.sources != NIL;
+}
+
+Mirror *
+transparent_mirror(Oid source)
+{
+	Mirror	   *mirror;
+
+	if (!transparency_is_in_use() || !list_member_oid(tables.sources, source))
+		return NULL;
+	mirror = mirror_of_source(source);
+	return mirror != NULL && mirror_is_transparent(mirror) ? mirror : NULL;
+}
+
+/* The snapshots of a transaction that began after the list was loaded see no other list. */
+void
+transparency_check_snapshot(const QueryDesc *query)
+{
+	List	   *former;
+
+	(void) transparency_is_in_use();
+	if (tables.loaded_in != compat_local_xid(MyProc) || !OidIsValid(tables.registry) ||
+		IsParallelWorker() || query->snapshot == InvalidSnapshot)
+		return;
+	former = mirror_transparent_sources(query->snapshot);
+	foreach_ptr(const RangeTblEntry, rte, query->plannedstmt->rtable)
+	{
+		if (rte->rtekind == RTE_RELATION && rte->enrname == NULL &&
+			list_member_oid(former, rte->relid) && transparent_mirror(rte->relid) == NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+					errmsg("could not serialize access to table \"%s\"", get_rel_name(rte->relid)),
+					errdetail("Its transparent tiering has ended since the snapshot was taken."),
+					errhint("The transaction might succeed if retried."));
+	}
+}
+
+/* ---- the boundary ---- */
+
+/* Unless a subtransaction has aborted, snapshots that agree in these fields see the same rows. */
+typedef struct BoundaryKey
+{
+	Oid			target;
+	LocalTransactionId transaction;
+	CommandId	command;
+	TransactionId xmin;
+	TransactionId xmax;
+	uint32		running;
+	int32		running_subtransactions;
+} BoundaryKey;
+
+static BoundaryKey cached_key;
+static Boundary cached_boundary;
+
+/* Subtransaction callback */
+static void
+forget_boundary(SubXactEvent event, SubTransactionId own, SubTransactionId parent, void *arg)
+{
+	if (event == SUBXACT_EVENT_ABORT_SUB)
+		cached_key.target = InvalidOid;
+}
+
+static Boundary
+read_boundary(const Mirror *mirror, Snapshot snapshot)
+{
+	MirrorState state = mirror_state_read(mirror->target, snapshot);
+
+	if (state.tiering.drops != mirror_state_read(mirror->target, NULL).tiering.drops)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access to table \"%s\"", get_rel_name(mirror->source)),
+				errdetail("It has lost a partition, or its tiering has changed, since the snapshot was taken."),
+				errhint("The transaction might succeed if retried."));
+	return boundary_of(mirror, &state);
+}
+
+/* Once the source is locked, no other transaction can make a partition leave. */
+Boundary
+transparency_boundary(const Mirror *mirror, Snapshot snapshot)
+{
+	BoundaryKey key = {
+		mirror->target, compat_local_xid(MyProc), snapshot->curcid, snapshot->xmin, snapshot->xmax,
+		snapshot->xcnt, snapshot->subxcnt
+	};
+
+	if (memcmp(&key, &cached_key, sizeof key) != 0)
+	{
+		cached_boundary = read_boundary(mirror, snapshot);
+		cached_key = key;
+	}
+	cached_boundary.column = mirror->tiering_column;
+	return cached_boundary;
+}
+
+static Mirror *
+mirror_argument(FunctionCallInfo fcinfo)
+{
+	Mirror	   *mirror = PG_ARGISNULL(0) ? NULL : transparent_mirror(PG_GETARG_OID(0));
+
+	if (mirror == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("table is no longer transparent"));
+	return mirror;
+}
+
+/*
+ * Return the boundary of a transparent table under the query's snapshot.  The second argument only
+ * gives the type.
+ */
+Datum
+lakefdw_tiering_boundary(PG_FUNCTION_ARGS)
+{
+	Datum	   *value = fcinfo->flinfo->fn_extra;
+	Boundary	boundary;
+
+	/*
+	 * A scan calls this for each row, and each execution has its own
+	 * FmgrInfo.
+	 */
+	if (value != NULL)
+		return *value;
+	boundary = transparency_boundary(mirror_argument(fcinfo), GetActiveSnapshot());
+	if (get_fn_expr_rettype(fcinfo->flinfo) != boundary.type)
+		elog(ERROR, "tiering boundary does not have the requested type");
+	value = MemoryContextAlloc(fcinfo->flinfo->fn_mcxt, sizeof *value);
+	*value = boundary_to_datum(&boundary, boundary.value);
+	fcinfo->flinfo->fn_extra = value;
+	return *value;
+}
+
+/*
+ * Raise the error for a system column of a row below the boundary.  The second argument gives the
+ * type, and the third keeps the call from being evaluated before there is a row.
+ */
+Datum
+lakefdw_system_column(PG_FUNCTION_ARGS)
+{
+	const char *name = get_rel_name(mirror_argument(fcinfo)->source);
+
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot read a system column of an old row of table \"%s\"", name),
+			errdetail("Rows below the tiering boundary are read from the lake."),
+			errhint("Use the primary key instead, or exclude the old rows with a condition on the tiering column."));
+}
+
+/* ---- restrictions ---- */
+
+/* A query on the parent would miss the cold rows. */
+static void
+check_parents(Oid source)
+{
+	if (has_superclass(source))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("transparent table \"%s\" cannot be a partition or an inheritance child",
+					   get_rel_name(source)),
+				errhint("Tier the partitioned table itself, or use transparent => false."));
+}
+
+void
+transparency_check_new(const Mirror *mirror)
+{
+	check_parents(mirror->source);
+
+	/*
+	 * pg_dump reads a configuration table with a query, and would dump the
+	 * cold rows.
+	 */
+	if (OidIsValid(getExtensionOfObject(RelationRelationId, mirror->source)))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("table \"%s\" cannot be transparent because it belongs to an extension",
+					   get_rel_name(mirror->source)));
+	if (!is_preloaded)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("transparent tiering requires lakefdw to be preloaded"),
+				errdetail("A session that has not loaded the library would see only the hot rows."),
+				errhint("Add lakefdw to shared_preload_libraries, here and on every standby."));
+}
+
+void
+transparency_check_parents(Oid relid)
+{
+	if (transparent_mirror(relid) != NULL)
+		check_parents(relid);
+}
+
+int
+transparency_change_hint(const Mirror *mirror)
+{
+	return errhint("Change cold rows through the mirror %s, or exclude them with a condition on column \"%s\".",
+				   ddl_quoted_name(mirror->target), mirror->tiering_column);
+}
+
+void
+transparency_init(void)
+{
+	is_preloaded = debug_query_string == NULL;
+	CacheRegisterRelcacheCallback(forget_tables, 0);
+	RegisterSubXactCallback(forget_boundary, NULL);
+}

@@ -1,0 +1,44 @@
+/*
+ * Which tables are transparent, and where a query divides their rows.
+ *
+ * A transparent table is the source of a tiered mirror whose cold rows are read under the source's
+ * own name.  See transparent/README.md.
+ */
+#ifndef LAKE_TRANSPARENCY_H
+#define LAKE_TRANSPARENCY_H
+
+#include "executor/execdesc.h"
+
+#include "pg/mirror/boundary.h"
+
+/* Notes whether the library is being preloaded.  Call this at library load. */
+extern void transparency_init(void);
+
+/* Does the database have a transparent table?  This is cheap enough for every statement. */
+extern bool transparency_is_in_use(void);
+
+/* Returns the palloc'd mirror of a locked table if that is transparent, or else NULL. */
+extern Mirror *transparent_mirror(Oid source);
+
+/*
+ * Raises 40001 if a plan reads a table that is transparent under its snapshot, but no longer is.
+ * The cold rows may have moved back since, and the snapshot would see them nowhere.
+ */
+extern void transparency_check_snapshot(const QueryDesc *query);
+
+/*
+ * Returns the boundary of a locked mirror under a snapshot.  Raises 40001 if a partition of the
+ * source has left since, because the source would lack rows above that boundary.
+ */
+extern Boundary transparency_boundary(const Mirror *mirror, Snapshot snapshot);
+
+/* Raises 55000 unless the library was preloaded, and 0A000 for an unsuitable source. */
+extern void transparency_check_new(const Mirror *mirror);
+
+/* Raises 0A000 if a locked table is transparent and has a parent. */
+extern void transparency_check_parents(Oid relid);
+
+/* For ereport(): says how the cold rows of a transparent table can be changed. */
+extern int	transparency_change_hint(const Mirror *mirror);
+
+#endif							/* LAKE_TRANSPARENCY_H */

@@ -1,0 +1,460 @@
+/*
+ * The subquery that takes the place of a transparent table in a query.  It has this form:
+ *
+ *	SELECT columns
+ *	FROM (SELECT columns, (time < boundary) IS NOT TRUE AS is_wanted FROM source
+ *		  UNION ALL
+ *		  SELECT columns, time < boundary FROM mirror) u
+ *	WHERE is_wanted
+ *
+ * With a WHERE clause of their own, the arms would not be pulled up, and a join could not use the
+ * source's indexes.  This way, the planner moves each condition to its table itself.
+ */
+#include "postgres.h"
+
+#include "access/stratnum.h"
+#include "access/sysattr.h"
+#include "access/table.h"
+#include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
+#include "storage/lmgr.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/tier_union.h"
+#include "pg/planner/time_travel.h"
+#include "pg/relation/replica.h"
+#include "pg/util/compat.h"
+#include "pg/util/internal_query.h"
+
+typedef struct TierUnion
+{
+	const Mirror *mirror;
+	TierRows	rows;
+	Relation	source;
+	List	   *columns;		/* the Vars that the query uses, with varno 1 */
+} TierUnion;
+
+/* ---- building blocks ---- */
+
+Query *
+tier_select(RangeTblEntry *rte, const List *exprs, Expr *qual)
+{
+	Query	   *query = makeNode(Query);
+	RangeTblRef *reference = makeNode(RangeTblRef);
+
+	reference->rtindex = 1;
+	query->commandType = CMD_SELECT;
+	query->canSetTag = true;
+	query->rtable = list_make1(rte);
+	query->jointree = makeFromExpr(list_make1(reference), (Node *) qual);
+	foreach_ptr(Expr, expr, exprs)
+	{
+		AttrNumber	number = foreach_current_index(expr) + 1;
+
+		query->targetList = lappend(query->targetList,
+									makeTargetEntry(expr, number, pstrdup("?column?"), false));
+	}
+	query->hasSubLinks = checkExprHasSubLink((Node *) qual) ||
+		checkExprHasSubLink((Node *) rte->securityQuals);
+	return query;
+}
+
+RangeTblEntry *
+tier_subquery_entry(Query *subquery, const char *name)
+{
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+
+	rte->rtekind = RTE_SUBQUERY;
+	rte->subquery = subquery;
+	rte->inFromCl = true;
+	rte->eref = makeAlias(name, NIL);
+	foreach_node(TargetEntry, entry, subquery->targetList)
+	{
+		if (!entry->resjunk)
+			rte->eref->colnames = lappend(rte->eref->colnames, makeString(entry->resname));
+	}
+	return rte;
+}
+
+/* Returns an entry that needs no privilege, and that the marker keeps from being replaced. */
+static RangeTblEntry *
+table_entry(Oid relid, const char *marker)
+{
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+
+	LockRelationOid(relid, AccessShareLock);
+	rte->rtekind = RTE_RELATION;
+	rte->relid = relid;
+	rte->relkind = get_rel_relkind(relid);
+	rte->rellockmode = AccessShareLock;
+	rte->inh = rte->relkind == RELKIND_PARTITIONED_TABLE;
+	rte->inFromCl = true;
+	rte->eref = makeAlias(get_rel_name(relid), NIL);
+	rte->enrname = pstrdup(marker);
+	return rte;
+}
+
+/* Returns a Var for a column of the table with range table index 1. */
+static Var *
+column_var(Oid relid, const char *name)
+{
+	AttrNumber	attnum = get_attnum(relid, name);
+	Oid			type;
+	int32		typmod;
+	Oid			collation;
+
+	if (attnum <= 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("column \"%s\" of \"%s\" does not exist", name, get_rel_name(relid)),
+				errdetail("A transparent table and its mirror must have the same columns."));
+	get_atttypetypmodcoll(relid, attnum, &type, &typmod, &collation);
+	return makeVar(1, attnum, type, typmod, collation, 0);
+}
+
+static Expr *
+relabel(Expr *expr, Oid type, int32 typmod, Oid collation)
+{
+	return (Expr *) applyRelabelType((Node *) expr, type, typmod, collation, COERCE_IMPLICIT_CAST,
+									 -1, false);
+}
+
+/* Returns a value of a domain as one of its base type. */
+static Expr *
+base_value(const Var *var)
+{
+	int32		typmod = var->vartypmod;
+	Oid			type = getBaseTypeAndTypmod(var->vartype, &typmod);
+
+	return relabel(copyObjectImpl(var), type, typmod, var->varcollid);
+}
+
+static Expr *
+source_constant(const Mirror *mirror)
+{
+	return (Expr *) makeConst(REGCLASSOID, -1, InvalidOid, sizeof(Oid),
+							  ObjectIdGetDatum(mirror->source), false, true);
+}
+
+/* Returns "time < boundary" for the source or the mirror, with range table index 1. */
+static Expr *
+is_old(const Mirror *mirror, Oid relid)
+{
+	static const Oid types[] = {REGCLASSOID, ANYELEMENTOID};
+	Expr	   *time = base_value(column_var(relid, mirror->tiering_column));
+	Oid			type = exprType((Node *) time);
+	Oid			function = time_travel_companion("tiering_boundary", types, lengthof(types));
+	List	   *arguments = list_make2(source_constant(mirror),
+									   makeNullConst(type, -1, InvalidOid));
+	FuncExpr   *boundary = makeFuncExpr(function, type, arguments, InvalidOid, InvalidOid,
+										COERCE_EXPLICIT_CALL);
+
+	return (Expr *) internal_comparison((Node *) time, BTLessStrategyNumber, (Node *) boundary,
+										InvalidOid);
+}
+
+/* ---- cold rows ---- */
+
+List *
+tier_key_columns(const Mirror *mirror, Index rtindex)
+{
+	List	   *key = list_make1(column_var(mirror->source, mirror->tiering_column));
+
+	foreach_node(String, name, mirror->has_key ? mirror_columns(mirror->queue) : NIL)
+		key = list_append_unique(key, column_var(mirror->source, name->sval));
+	ChangeVarNodes((Node *) key, 1, rtindex, 0);
+	return key;
+}
+
+/* During a restore, the key may still be missing.  Every old row then counts as cold. */
+Expr *
+tier_is_cold(const Mirror *mirror, const List *key)
+{
+	List	   *matches = list_make1(is_old(mirror, mirror->source));
+	SubLink    *exists = makeNode(SubLink);
+	Expr	   *time = base_value(linitial(key));
+	OpExpr	   *below = (OpExpr *) is_old(mirror, mirror->source);
+	ListCell   *inner;
+	ListCell   *outer;
+
+	linitial(below->args) = time;
+	if (!mirror->has_key)
+		return (Expr *) below;
+	forboth(inner, tier_key_columns(mirror, 1), outer, key)
+	{
+		Expr	   *value = base_value(lfirst(outer));
+
+		IncrementVarSublevelsUp((Node *) value, 1, 0);
+		matches = lappend(matches,
+						  internal_comparison((Node *) base_value(lfirst(inner)),
+											  BTEqualStrategyNumber, (Node *) value,
+											  lfirst_node(Var, inner)->varcollid));
+	}
+	exists->subLinkType = EXISTS_SUBLINK;
+	exists->location = -1;
+	exists->subselect = (Node *) tier_select(table_entry(mirror->source, INTERNAL_ENTRY_NAME), NIL,
+											 make_ands_explicit(matches));
+	return make_andclause(list_make2(below, make_notclause((Expr *) exists)));
+}
+
+/* ---- the mirror's columns ---- */
+
+static Expr *mirror_value(const TierUnion *self, const Var *var);
+
+static Expr *
+mirror_row(const TierUnion *self, const Var *var)
+{
+	TupleDesc	desc = RelationGetDescr(self->source);
+	RowExpr    *row = makeNode(RowExpr);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const FormData_pg_attribute *column = TupleDescAttr(desc, i);
+		Expr	   *value = (Expr *) makeNullConst(INT4OID, -1, InvalidOid);
+
+		if (!column->attisdropped)
+			value = mirror_value(self, makeVar(1, column->attnum, column->atttypid,
+											   column->atttypmod, column->attcollation, 0));
+		row->args = lappend(row->args, value);
+	}
+	row->row_typeid = var->vartype;
+	row->row_format = COERCE_IMPLICIT_CAST;
+	row->location = -1;
+	return (Expr *) row;
+}
+
+/*
+ * A null would make a later UPDATE by ctid miss the row.  So reading a system column is an error,
+ * and a comparison with a ctid that has been read cannot match a cold row.
+ */
+static Expr *
+mirror_system_column(const TierUnion *self, const Var *var)
+{
+	static const Oid types[] = {REGCLASSOID, ANYELEMENTOID, ANYOID};
+	const Mirror *mirror = self->mirror;
+
+	if (self->rows == TIER_COLD_ROWS && var->varattno == SelfItemPointerAttributeNumber)
+		return (Expr *) makeConst(TIDOID, -1, InvalidOid, sizeof(ItemPointerData),
+								  PointerGetDatum(palloc0(sizeof(ItemPointerData))), false, false);
+	return (Expr *) makeFuncExpr(time_travel_companion("system_column", types, lengthof(types)),
+								 var->vartype,
+								 list_make3(source_constant(mirror),
+											makeNullConst(var->vartype, -1, InvalidOid),
+											column_var(mirror->target, mirror->tiering_column)),
+								 InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL);
+}
+
+/* Returns the equivalent of a Var of the source, for the mirror with range table index 1. */
+static Expr *
+mirror_value(const TierUnion *self, const Var *var)
+{
+	const Mirror *mirror = self->mirror;
+	const char *name;
+	Var		   *column;
+
+	if (var->varattno == InvalidAttrNumber)
+		return mirror_row(self, var);
+	if (var->varattno < 0)
+		return mirror_system_column(self, var);
+	name = get_attname(mirror->source, var->varattno, false);
+	column = column_var(mirror->target, name);
+
+	/*
+	 * The source has enforced the constraints of a domain, which the mirror
+	 * does not have.
+	 */
+	if (column->vartype != getBaseType(var->vartype))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("column \"%s\" of mirror \"%s\" does not have the type of its source",
+					   name, get_rel_name(mirror->target)));
+	return relabel((Expr *) column, var->vartype, var->vartypmod, var->varcollid);
+}
+
+/* Callback of replace_rte_variables() that translates a policy for the mirror */
+static Node *
+translate_var(COMPAT_REPLACED_VAR * var, replace_rte_variables_context * context)
+{
+	Node	   *value = (Node *) mirror_value(context->callback_arg, var);
+
+	IncrementVarSublevelsUp(value, var->varlevelsup, 0);
+	return value;
+}
+
+/* ---- the subquery ---- */
+
+static Query *
+lake_arm(TierUnion *self, List *policies)
+{
+	const Mirror *mirror = self->mirror;
+	RangeTblEntry *rte = table_entry(mirror->target, REPLICA_OLD_ROWS);
+	List	   *values = NIL;
+
+	foreach_node(Var, var, self->columns)
+		values = lappend(values, mirror_value(self, var));
+	rte->securityQuals = (List *) replace_rte_variables((Node *) policies, 1, 0, translate_var,
+														self, NULL);
+	return tier_select(rte, lappend(values, is_old(mirror, mirror->target)), NULL);
+}
+
+/* Reuses the query's own entry, with its privilege checks. */
+static Query *
+source_arm(const TierUnion *self, const Query *query, RangeTblEntry *rte, List *policies)
+{
+	BooleanTest *is_recent = makeNode(BooleanTest);
+	Query	   *arm;
+
+	is_recent->arg = is_old(self->mirror, self->mirror->source);
+	is_recent->booltesttype = IS_NOT_TRUE;
+	is_recent->location = -1;
+	rte->securityQuals = policies;
+	rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+	arm = tier_select(rte, lappend(copyObject(self->columns), is_recent), NULL);
+	compat_move_permissions(arm, rte, query);
+	return arm;
+}
+
+/* Returns Vars for the columns of a subquery with range table index 1. */
+static List *
+output_vars(const Query *subquery)
+{
+	List	   *vars = NIL;
+
+	foreach_node(TargetEntry, entry, subquery->targetList)
+		vars = lappend(vars, makeVarFromTargetEntry(1, entry));
+	return vars;
+}
+
+static Query *
+union_all(Query *first, Query *second)
+{
+	List	   *columns = output_vars(first);
+	Query	   *query = tier_select(tier_subquery_entry(first, "hot"), columns, NULL);
+	SetOperationStmt *operation = makeNode(SetOperationStmt);
+	RangeTblRef *right = makeNode(RangeTblRef);
+
+	query->rtable = lappend(query->rtable, tier_subquery_entry(second, "cold"));
+	right->rtindex = 2;
+	operation->op = SETOP_UNION;
+	operation->all = true;
+	operation->larg = linitial(query->jointree->fromlist);
+	operation->rarg = (Node *) right;
+	foreach_node(Var, column, columns)
+	{
+		operation->colTypes = lappend_oid(operation->colTypes, column->vartype);
+		operation->colTypmods = lappend_int(operation->colTypmods, column->vartypmod);
+		operation->colCollations = lappend_oid(operation->colCollations, column->varcollid);
+	}
+	query->jointree->fromlist = NIL;
+	query->setOperations = (Node *) operation;
+	return query;
+}
+
+/* Gives the columns of a query the names that they have in the source, for EXPLAIN. */
+static Query *
+name_columns(const TierUnion *self, Query *query)
+{
+	ListCell   *entry;
+	ListCell   *column;
+
+	forboth(entry, query->targetList, column, self->columns)
+	{
+		AttrNumber	attnum = lfirst_node(Var, column)->varattno;
+
+		lfirst_node(TargetEntry, entry)->resname =
+			attnum == InvalidAttrNumber ? pstrdup("*") :
+			get_attname(self->mirror->source, attnum, false);
+	}
+	return query;
+}
+
+/* Returns the number of the subquery's column for a Var of the source, adding one if needed. */
+static AttrNumber
+use_column(TierUnion *self, const Var *var)
+{
+	foreach_node(Var, column, self->columns)
+	{
+		if (column->varattno == var->varattno)
+			return foreach_current_index(column) + 1;
+	}
+	self->columns = lappend(self->columns, makeVar(1, var->varattno, var->vartype, var->vartypmod,
+												   var->varcollid, 0));
+	return list_length(self->columns);
+}
+
+/* Callback of replace_rte_variables().  The whole row becomes a column like any other. */
+static Node *
+renumber_var(COMPAT_REPLACED_VAR * var, replace_rte_variables_context * context)
+{
+	Var		   *result = copyObjectImpl(var);
+
+	result->varattno = result->varattnosyn = use_column(context->callback_arg, var);
+	result->varnosyn = result->varno;
+	return (Node *) result;
+}
+
+static Query *
+all_rows(TierUnion *self, const Query *query, RangeTblEntry *rte, List *policies)
+{
+	Query	   *cold = lake_arm(self, policies);
+	Query	   *both = name_columns(self, union_all(source_arm(self, query, rte, policies), cold));
+	List	   *columns = output_vars(both);
+	Expr	   *is_wanted = llast(columns);
+
+	return tier_select(tier_subquery_entry(both, rte->eref->aliasname), list_delete_last(columns),
+					   is_wanted);
+}
+
+static Query *
+cold_rows(TierUnion *self, const RangeTblEntry *rte, List *policies)
+{
+	List	   *key = tier_key_columns(self->mirror, 1);
+	Query	   *old;
+
+	foreach_node(Var, var, key)
+		var->varattno = var->varattnosyn = use_column(self, var);
+	old = name_columns(self, lake_arm(self, policies));
+	return tier_select(tier_subquery_entry(old, rte->eref->aliasname),
+					   list_delete_last(output_vars(old)), tier_is_cold(self->mirror, key));
+}
+
+Mirror *
+tier_union_mirror(const RangeTblEntry *rte)
+{
+	if (rte->rtekind != RTE_RELATION || !rte->inh || rte->enrname != NULL)
+		return NULL;
+	return transparent_mirror(rte->relid);
+}
+
+void
+tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows)
+{
+	TierUnion	self = {mirror, rows, table_open(mirror->source, NoLock)};
+	RangeTblEntry *rte = rt_fetch(rtindex, query->rtable);
+	List	   *policies = copyObject(rte->securityQuals);
+	Query	   *subquery;
+
+	if (rte->tablesample != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("TABLESAMPLE is not supported for transparent table \"%s\"",
+					   RelationGetRelationName(self.source)),
+				errhint("Use a condition such as random() < 0.1 instead."));
+	ChangeVarNodes((Node *) policies, rtindex, 1, 0);
+	rte->securityQuals = NIL;
+	*query = *(Query *) replace_rte_variables((Node *) query, rtindex, 0, renumber_var, &self,
+											  NULL);
+	rte = rt_fetch(rtindex, query->rtable);
+	if (rows == TIER_ALL_ROWS)
+		subquery = all_rows(&self, query, rte, policies);
+	else
+		subquery = cold_rows(&self, rte, policies);
+	lfirst(list_nth_cell(query->rtable, rtindex - 1)) =
+		tier_subquery_entry(name_columns(&self, subquery), rte->eref->aliasname);
+	table_close(self.source, NoLock);
+}

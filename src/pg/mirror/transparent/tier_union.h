@@ -1,0 +1,42 @@
+/*
+ * The subquery that takes the place of a transparent table in a query.
+ *
+ * Results are in the current memory context.
+ */
+#ifndef LAKE_TIER_UNION_H
+#define LAKE_TIER_UNION_H
+
+#include "nodes/parsenodes.h"
+
+#include "pg/mirror/mirror.h"
+
+typedef enum TierRows
+{
+	TIER_ALL_ROWS,
+	TIER_COLD_ROWS				/* their ctid is one that no hot row has */
+} TierRows;
+
+/* Returns the mirror of the table that an entry names without ONLY, if that is transparent. */
+extern Mirror *tier_union_mirror(const RangeTblEntry *rte);
+
+/*
+ * Replaces the entry of a transparent table by a subquery for some of its rows, under the same
+ * policies.  Only TIER_ALL_ROWS keeps the entry's privilege checks.  All nodes of the query are
+ * replaced by copies.  Locks the mirror.  Raises 0A000 for TABLESAMPLE, and 55000 if the mirror
+ * lacks a column.
+ */
+extern void tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows);
+
+/* Returns the Vars of a source's entry that identify a row, beginning with the tiering column. */
+extern List *tier_key_columns(const Mirror *mirror, Index rtindex);
+
+/* Returns a condition with a SubLink: is the row that has these values of those columns cold? */
+extern Expr *tier_is_cold(const Mirror *mirror, const List *key);
+
+/* Returns a SELECT of some expressions from one range table entry.  qual may be NULL. */
+extern Query *tier_select(RangeTblEntry *rte, const List *exprs, Expr *qual);
+
+/* Returns the entry for a subquery. */
+extern RangeTblEntry *tier_subquery_entry(Query *subquery, const char *name);
+
+#endif							/* LAKE_TIER_UNION_H */

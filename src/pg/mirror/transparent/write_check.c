@@ -1,0 +1,542 @@
+/*
+ * Making a statement fail if it would change or lock a cold row of a transparent table.
+ *
+ * The statement itself runs on the source alone, and would silently miss such a row.  So it gets a
+ * subquery that repeats its FROM and WHERE clauses on the cold rows, under the same snapshot.
+ *
+ * 1. The subquery is an unused column of the statement, which makes it a subplan.  The executor
+ * hook runs that, because the plan may never do so, as when all partitions have been pruned.
+ *
+ * 2. An independent subquery that could give another result the second time becomes a materialized
+ * CTE, which the statement and the check share.
+ *
+ * 3. Any other part that cannot be evaluated twice is left out, so the check may find too much, but
+ * never too little.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/portal.h"
+
+#include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/query_traits.h"
+#include "pg/mirror/transparent/tier_union.h"
+#include "pg/mirror/transparent/write_check.h"
+#include "pg/mirror/transparent/written_tables.h"
+#include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
+
+/*
+ * The names of the checks' only columns, by which their plans are found.  They are longer than any
+ * identifier.  The first two are the OID of a table, and the third is the name of a cursor.
+ */
+#define CHECK_PREFIX	"lakefdw: the statement must not miss any cold row of a transparent table: "
+#define EXACT_CHECK		CHECK_PREFIX "all conditions"
+#define PARTIAL_CHECK	CHECK_PREFIX "some conditions"
+#define CURSOR_CHECK	CHECK_PREFIX "cursor"
+
+typedef struct Check
+{
+	Query	   *query;			/* a copy of the statement's level, as a
+								 * SELECT */
+	WrittenTable table;			/* in that copy */
+	bool		may_read_ctes;	/* can they be evaluated before the statement? */
+	bool		is_partial;		/* has anything been left out? */
+} Check;
+
+/* ---- sharing subqueries ---- */
+
+static bool
+needs_sharing(Query *subquery)
+{
+	QueryTraits traits = query_traits((Node *) subquery);
+
+	return (traits.has_effects || traits.has_limit) && !traits.uses_own_level &&
+		!traits.uses_outer_level;
+}
+
+/* Moves a subquery into a CTE of its parent, and returns a query for the CTE's rows. */
+static Query *
+share_subquery(Query *parent, Query *subquery)
+{
+	CommonTableExpr *cte = makeNode(CommonTableExpr);
+	RangeTblEntry *rte = tier_subquery_entry(subquery, "shared");
+	List	   *columns = NIL;
+
+	foreach_node(TargetEntry, entry, subquery->targetList)
+	{
+		Var		   *var = makeVarFromTargetEntry(1, entry);
+
+		if (entry->resjunk)
+			break;
+		columns = lappend(columns, var);
+		cte->ctecoltypes = lappend_oid(cte->ctecoltypes, var->vartype);
+		cte->ctecoltypmods = lappend_int(cte->ctecoltypmods, var->vartypmod);
+		cte->ctecolcollations = lappend_oid(cte->ctecolcollations, var->varcollid);
+	}
+	cte->ctename = psprintf("lakefdw shared %d", list_length(parent->cteList) + 1);
+	cte->ctematerialized = CTEMaterializeAlways;
+	cte->ctequery = (Node *) subquery;
+	cte->ctecolnames = copyObject(rte->eref->colnames);
+	cte->cterefcount = 2;
+	cte->location = -1;
+	parent->cteList = lappend(parent->cteList, cte);
+
+	rte->rtekind = RTE_CTE;
+	rte->subquery = NULL;
+	rte->ctename = pstrdup(cte->ctename);
+	rte->ctelevelsup = 1;
+	rte->coltypes = list_copy(cte->ctecoltypes);
+	rte->coltypmods = list_copy(cte->ctecoltypmods);
+	rte->colcollations = list_copy(cte->ctecolcollations);
+	return tier_select(rte, columns, NULL);
+}
+
+/* Tree walker for the conditions of a query, which arg is. */
+static bool
+share_sublinks(Node *node, void *arg)
+{
+	SubLink    *link = (SubLink *) node;
+
+	if (node == NULL || IsA(node, Query))
+		return false;
+	if (IsA(node, SubLink) && needs_sharing((Query *) link->subselect))
+		link->subselect = (Node *) share_subquery(arg, (Query *) link->subselect);
+	return expression_tree_walker(node, share_sublinks, arg);
+}
+
+static void
+share_subqueries(Query *query)
+{
+	share_sublinks((Node *) query->jointree, query);
+	if (query->commandType == CMD_MERGE)
+		share_sublinks(*compat_merge_condition(query), query);
+	foreach_node(RangeTblEntry, rte, query->rtable)
+	{
+		if (rte->rtekind == RTE_SUBQUERY && covered_subquery(rte) == NULL &&
+			needs_sharing(rte->subquery))
+			rte->subquery = share_subquery(query, rte->subquery);
+	}
+}
+
+/*
+ * Keeps the CTEs of some levels from being inlined if each copy could have other rows.  Returns
+ * false if one of them depends on a row of the statement.
+ */
+static bool
+share_ctes(const List *levels)
+{
+	bool		is_independent = true;
+
+	foreach_node(Query, level, levels)
+	{
+		foreach_node(CommonTableExpr, cte, level->cteList)
+		{
+			QueryTraits traits = query_traits(cte->ctequery);
+
+			if (traits.has_limit)
+				cte->ctematerialized = CTEMaterializeAlways;
+			is_independent &= !traits.uses_outer_level;
+		}
+	}
+	return is_independent;
+}
+
+/* ---- building a check ---- */
+
+static bool
+can_repeat(const Check *check, Node *node)
+{
+	QueryTraits traits = query_traits(node);
+
+	return !traits.has_effects && !traits.uses_outer_level &&
+		(check->may_read_ctes || !traits.uses_cte);
+}
+
+static List *
+conjuncts(Node *qual)
+{
+	List	   *parts = NIL;
+
+	if (qual == NULL || !is_andclause(qual))
+		return qual == NULL ? NIL : list_make1(qual);
+	foreach_ptr(Node, part, ((BoolExpr *) qual)->args)
+		parts = list_concat(parts, conjuncts(part));
+	return parts;
+}
+
+static RangeTblRef *
+reference_to(Index rtindex)
+{
+	RangeTblRef *reference = makeNode(RangeTblRef);
+
+	reference->rtindex = rtindex;
+	return reference;
+}
+
+/* Starts a check for the written table with this index, from a copy of the statement's level. */
+static Check
+begin_check(const Query *statement, int index, bool may_read_ctes)
+{
+	Query		original = *statement;
+	Check		check = {.may_read_ctes = may_read_ctes};
+
+	original.cteList = original.returningList = original.withCheckOptions = NIL;
+	original.mergeActionList = NIL;
+	if (statement->commandType != CMD_SELECT)
+		original.targetList = NIL;
+	check.query = copyObject(&original);
+	check.table = *(WrittenTable *) list_nth(written_tables(check.query), index);
+
+	/* A MERGE joins its target only in the planner. */
+	if (statement->commandType == CMD_MERGE)
+	{
+		FromExpr   *from = check.query->jointree;
+		Node	   *condition = *compat_merge_condition(check.query);
+
+		*compat_merge_condition(check.query) = NULL;
+		from->fromlist = lappend(from->fromlist, reference_to(statement->resultRelation));
+		from->quals = make_and_qual(from->quals, condition);
+	}
+	return check;
+}
+
+/* Reduces the FROM clause to the written table, and the conditions to those on that table. */
+static void
+keep_only_table(Check *check)
+{
+	Query	   *query = check->query;
+	WrittenTable *table = &check->table;
+	RangeTblEntry *own = rt_fetch(table->rtindex, table->level->rtable);
+	List	   *quals = NIL;
+
+	foreach_ptr(Node, qual, table->level == query ? conjuncts(query->jointree->quals) : NIL)
+	{
+		if (bms_is_subset(pull_varnos(NULL, qual), bms_make_singleton(table->rtindex)))
+			quals = lappend(quals, qual);
+	}
+
+	/* The other entries keep their places, so that no Var has to change. */
+	query->rtable = NIL;
+	while (list_length(query->rtable) + 1 < table->rtindex)
+	{
+		RangeTblEntry *unused = makeNode(RangeTblEntry);
+
+		unused->rtekind = RTE_RESULT;
+		unused->eref = makeAlias("unused", NIL);
+		query->rtable = lappend(query->rtable, unused);
+	}
+	query->rtable = lappend(query->rtable, own);
+	query->jointree = makeFromExpr(list_make1(reference_to(table->rtindex)),
+								   (Node *) make_ands_explicit(quals));
+	table->level = query;
+	check->is_partial = true;
+}
+
+/* Leaves out whatever cannot be evaluated a second time. */
+static void
+reduce_check(Check *check)
+{
+	Query	   *query = check->query;
+	bool		keeps_joins = can_repeat(check, (Node *) query->jointree->fromlist);
+	List	   *quals = NIL;
+
+	foreach_ptr(Node, rte, query->rtable)
+		keeps_joins &= can_repeat(check, rte);
+	if (!keeps_joins)
+		keep_only_table(check);
+	foreach_ptr(Node, qual, conjuncts(query->jointree->quals))
+	{
+		if (can_repeat(check, qual))
+			quals = lappend(quals, qual);
+		else
+			check->is_partial = true;
+	}
+	query->jointree->quals = (Node *) make_ands_explicit(quals);
+}
+
+/* Returns the target list entries that ORDER BY uses, as unused columns after some others. */
+static List *
+sort_columns(const Query *query, int others)
+{
+	List	   *columns = NIL;
+
+	foreach_node(TargetEntry, entry, query->targetList)
+	{
+		TargetEntry *column = flatCopyTargetEntry(entry);
+
+		if (entry->ressortgroupref == 0)
+			continue;
+		column->resno = others + list_length(columns) + 1;
+		column->resjunk = true;
+		columns = lappend(columns, column);
+	}
+	return columns;
+}
+
+/* Can the check tell which rows a locking clause with LIMIT reaches? */
+static bool
+can_follow_limit(const Check *check)
+{
+	const Query *query = check->query;
+
+	return query->limitCount != NULL && !check->is_partial && check->table.level == query &&
+		!query->hasTargetSRFs &&
+		can_repeat(check, (Node *) list_make3(sort_columns(query, 0), query->limitCount,
+											  query->limitOffset));
+}
+
+/* Returns LIMIT plus OFFSET, since the rows that are skipped are locked too. */
+static Node *
+locked_row_count(const Query *query)
+{
+	CoalesceExpr *offset = makeNode(CoalesceExpr);
+
+	if (query->limitOffset == NULL)
+		return query->limitCount;
+	offset->coalescetype = INT8OID;
+	offset->args = list_make2(query->limitOffset,
+							  makeConst(INT8OID, -1, InvalidOid, sizeof(int64), Int64GetDatum(0),
+										false, FLOAT8PASSBYVAL));
+	offset->location = -1;
+	return (Node *) makeFuncExpr(F_INT8PL, INT8OID, list_make2(query->limitCount, offset),
+								 InvalidOid, InvalidOid, COERCE_EXPLICIT_CALL);
+}
+
+/* Returns a SELECT of no columns that has the FROM and WHERE clauses of a query. */
+static Query *
+select_matches(const Query *query)
+{
+	Query	   *select = makeNode(Query);
+
+	select->commandType = CMD_SELECT;
+	select->rtable = query->rtable;
+	select->jointree = query->jointree;
+	select->hasSubLinks = query->hasSubLinks;
+	select->rowMarks = query->rowMarks;
+	compat_copy_permissions(select, query);
+	return select;
+}
+
+/* Returns a query for the keys of the hot and cold rows within the LIMIT. */
+static Query *
+select_first_rows(const Check *check)
+{
+	Query	   *select = select_matches(check->query);
+	List	   *key = tier_key_columns(check->table.mirror, check->table.rtindex);
+
+	foreach_ptr(Expr, column, key)
+		select->targetList = lappend(select->targetList,
+									 makeTargetEntry(column, foreach_current_index(column) + 1,
+													 pstrdup("key"), false));
+	select->targetList = list_concat(select->targetList,
+									 sort_columns(check->query, list_length(key)));
+	select->sortClause = check->query->sortClause;
+	select->limitCount = locked_row_count(check->query);
+	select->limitOption = check->query->limitOption;
+	return select;
+}
+
+/* Adds an unused column to a query, whose value is the first row of a check. */
+static void
+add_subquery(Query *query, Query *check, const char *name)
+{
+	SubLink    *link = makeNode(SubLink);
+
+	linitial_node(TargetEntry, check->targetList)->resname = pstrdup(name);
+	check->limitCount = (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64), Int64GetDatum(1),
+										   false, FLOAT8PASSBYVAL);
+	check->limitOption = LIMIT_OPTION_COUNT;
+	link->subLinkType = EXPR_SUBLINK;
+	link->subselect = (Node *) check;
+	link->location = -1;
+	query->targetList = lappend(query->targetList,
+								makeTargetEntry((Expr *) link, list_length(query->targetList) + 1,
+												pstrdup("cold_row"), true));
+	query->hasSubLinks = true;
+}
+
+static void
+finish_check(Query *statement, Check *check)
+{
+	const Mirror *mirror = check->table.mirror;
+	Const	   *source = makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
+								   ObjectIdGetDatum(mirror->source), false, true);
+	Expr	   *is_cold = NULL;
+	Query	   *rows;
+
+	reduce_check(check);
+	if (can_follow_limit(check))
+	{
+		List	   *key = NIL;
+
+		rows = select_first_rows(check);
+		foreach_node(TargetEntry, entry, rows->targetList)
+		{
+			if (!entry->resjunk)
+				key = lappend(key, makeVarFromTargetEntry(1, entry));
+		}
+		is_cold = tier_is_cold(mirror, key);
+	}
+	else
+	{
+		rows = select_matches(check->query);
+		tier_union_replace(check->table.level == check->query ? rows : check->table.level,
+						   check->table.rtindex, mirror, TIER_COLD_ROWS);
+	}
+	remove_locking_clause(rows);
+	query_lower_cte_references(rows, 2);
+	add_subquery(statement,
+				 tier_select(tier_subquery_entry(rows, "matches"), list_make1(source), is_cold),
+				 check->is_partial ? PARTIAL_CHECK : EXACT_CHECK);
+}
+
+/* WHEN NOT MATCHED BY SOURCE affects the cold rows that the first check has not found. */
+static void
+check_unmatched_rows(Query *merge, bool may_read_ctes)
+{
+	foreach_node(MergeAction, action, merge->mergeActionList)
+	{
+		Check		check;
+
+		if (COMPAT_MATCH_KIND(action) != MERGE_WHEN_NOT_MATCHED_BY_SOURCE ||
+			action->commandType == CMD_NOTHING)
+			continue;
+		check = begin_check(merge, 0, may_read_ctes);
+		check.query->jointree->quals = make_and_qual(copyObject(merge->jointree->quals),
+													 copyObject(action->qual));
+		keep_only_table(&check);
+		check.is_partial = false;
+		finish_check(merge, &check);
+	}
+}
+
+/* Adds a check of the cursor instead, and returns true, if the query has WHERE CURRENT OF. */
+static bool
+check_current_of(Query *query)
+{
+	foreach_ptr(Node, qual, conjuncts(query->jointree->quals))
+	{
+		const CurrentOfExpr *current = (const CurrentOfExpr *) qual;
+		RangeTblEntry *one_row = makeNode(RangeTblEntry);
+		Param	   *parameter = makeNode(Param);
+		Node	   *name = (Node *) parameter;
+
+		if (!IsA(qual, CurrentOfExpr))
+			continue;
+		parameter->paramkind = PARAM_EXTERN;
+		parameter->paramid = current->cursor_param;
+		parameter->paramtype = REFCURSOROID;
+		parameter->paramtypmod = -1;
+		if (current->cursor_name != NULL)
+			name = (Node *) makeConst(REFCURSOROID, -1, InvalidOid, -1,
+									  CStringGetTextDatum(current->cursor_name), false, false);
+		one_row->rtekind = RTE_RESULT;
+		one_row->eref = makeAlias("cursor", NIL);
+		add_subquery(query, tier_select(one_row, list_make1(name), NULL), CURSOR_CHECK);
+		return true;
+	}
+	return false;
+}
+
+bool
+write_checks_add(Query *query, const List *outer)
+{
+	bool		is_inherited = query->commandType == CMD_SELECT && !query->hasForUpdate;
+	int			count = is_inherited ? 0 : list_length(written_tables(query));
+	bool		may_read_ctes;
+
+	if (count == 0 || check_current_of(query))
+		return count > 0;
+	share_subqueries(query);
+	may_read_ctes = share_ctes(lcons(query, list_copy(outer)));
+	for (int i = 0; i < count; i++)
+	{
+		Check		check = begin_check(query, i, may_read_ctes);
+
+		finish_check(query, &check);
+	}
+	check_unmatched_rows(query, may_read_ctes);
+	return true;
+}
+
+/* ---- running the checks ---- */
+
+static _Noreturn void
+reject_cold_row(Oid source, bool is_partial)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change or lock a cold row of table \"%s\"", get_rel_name(source)),
+			is_partial ?
+			errdetail("A cold row satisfies those conditions of the statement that can be evaluated in advance.  Volatile and correlated ones cannot.") :
+			0,
+			transparency_change_hint(transparent_mirror(source)));
+}
+
+/* A cursor with a locking clause has passed a check of its own. */
+static void
+check_cursor(const char *name)
+{
+	Portal		portal = GetPortalByName(name);
+
+	if (portal != NULL && portal->queryDesc != NULL &&
+		portal->queryDesc->plannedstmt->rowMarks == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("WHERE CURRENT OF on a transparent table requires a cursor with FOR UPDATE"),
+				errdetail("Cursor \"%s\" could be positioned on a cold row.", name));
+}
+
+/* Makes the unused column null, so that its subplan does not run a second time. */
+static void
+mark_as_run(EState *estate, const PlanState *subplan)
+{
+	for (int i = 0; i < list_length(estate->es_plannedstmt->paramExecTypes); i++)
+	{
+		ParamExecData *result = &estate->es_param_exec_vals[i];
+
+		if (result->execPlan != NULL && ((SubPlanState *) result->execPlan)->planstate == subplan)
+			*result = (ParamExecData) {.isnull = true};
+	}
+}
+
+static void
+run_check(EState *estate, PlanState *subplan, const char *name)
+{
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	TupleTableSlot *row = ExecProcNode(subplan);
+	bool		is_null = true;
+	Datum		value = TupIsNull(row) ? 0 : slot_getattr(row, 1, &is_null);
+
+	if (!is_null && strcmp(name, CURSOR_CHECK) == 0)
+		check_cursor(TextDatumGetCString(value));
+	else if (!is_null)
+		reject_cold_row(DatumGetObjectId(value), strcmp(name, PARTIAL_CHECK) == 0);
+	mark_as_run(estate, subplan);
+	injection_point("cold-rows-checked");
+	MemoryContextSwitchTo(caller);
+}
+
+void
+write_checks_run(QueryDesc *query)
+{
+	StaticAssertStmt(sizeof CHECK_PREFIX > NAMEDATALEN, "a column could have the name of a check");
+
+	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
+	{
+		const List *columns = subplan == NULL ? NIL : subplan->plan->targetlist;
+		const char *name = columns == NIL ? NULL : linitial_node(TargetEntry, columns)->resname;
+
+		if (name != NULL && strncmp(name, CHECK_PREFIX, strlen(CHECK_PREFIX)) == 0)
+			run_check(query->estate, subplan, name);
+	}
+}

@@ -1,0 +1,81 @@
+# A statement on a transparent table misses no row, whatever tiering does in the meantime.
+
+setup
+{
+	CREATE EXTENSION lakefdw VERSION 'test';
+	SELECT create_lake_server();
+	SET client_min_messages = error;
+	CREATE TABLE t (id int PRIMARY KEY, at date, n int);
+	CREATE TABLE p (id int, at date, n int, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+	CREATE TABLE old PARTITION OF p FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+	CREATE TABLE new PARTITION OF p FOR VALUES FROM ('2001-01-01') TO (MAXVALUE);
+	INSERT INTO t VALUES (1, '2000-01-01', 0), (2, '2999-01-01', 0);
+	INSERT INTO p TABLE t;
+	SELECT FROM unnest(ARRAY['t', 'p']::regclass[]) r, lake.mirror(r, 'lake');
+}
+setup { CALL lake.refresh_mirrors(); }
+setup { SELECT FROM unnest(ARRAY['t', 'p']::regclass[]) r, lake.set_tiering(r, 'at', '1 day', transparent => true); }
+
+teardown
+{
+	DROP TABLE t, p, t_lake, p_lake;
+	DROP SERVER lake CASCADE;
+	DROP EXTENSION lakefdw;
+}
+
+session mover
+step hold			{ SELECT FROM pg_advisory_lock(hashtext('cold-rows-checked')); }
+step release		{ SELECT FROM pg_advisory_unlock_all(); }
+step move_t			{ CALL lake.refresh_mirrors('t'); }
+step move_p			{ CALL lake.refresh_mirrors('p'); }
+step add_late		{ INSERT INTO t VALUES (3, '1999-01-01', 0); }
+step add_column		{ ALTER TABLE t ADD c int; }
+step stop			{ SELECT lake.stop_tiering('t'); }
+step turn_off		{ SELECT FROM lake.set_tiering('t', transparent => false); }
+
+session app
+setup				{ RESET lakefdw.injection_point; }
+step pause			{ SET lakefdw.injection_point = 'cold-rows-checked'; }
+step begin			{ BEGIN; }
+step snapshot		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT; }
+step read_t			{ SELECT array_agg(id ORDER BY id) FROM t; }
+step read_p			{ SELECT array_agg(id ORDER BY id) FROM p; }
+step read_recent	{ SELECT array_agg(id ORDER BY id) FROM p WHERE at >= '2000-01-01'; }
+step add			{ INSERT INTO t VALUES (4, '2999-01-01', 0); }
+step update			{ UPDATE t SET n = 1 WHERE id = 1; }
+step delete			{ DELETE FROM t WHERE id = 1; }
+step merge			{ MERGE INTO t USING (VALUES (1)) s (id) ON t.id = s.id WHEN MATCHED THEN UPDATE SET n = 1; }
+step lock			{ SELECT id FROM t WHERE id = 1 FOR SHARE; }
+step update_p		{ UPDATE p SET n = 1 WHERE id = 1; }
+step commit			{ COMMIT; }
+
+session other
+step other_begin	{ BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT id FROM t WHERE id = 1; }
+step other_commit	{ COMMIT; }
+step queue_locks	{ SELECT count(*) FROM pg_locks WHERE mode = 'SIReadLock' AND relation::regclass::text ~ 'queue'; }
+
+# A row is evicted after the check has found it hot.
+permutation hold pause update move_t release read_t
+permutation hold pause delete move_t release read_t
+permutation hold pause merge move_t release read_t
+permutation hold pause lock move_t release read_t
+permutation snapshot move_t read_t update commit
+
+# A snapshot from before a partition was dropped fails, even if it would not read the lake.
+permutation snapshot move_p read_p commit read_p
+permutation snapshot move_p read_recent commit
+permutation snapshot move_p update_p commit
+
+# A late row is returned once, before and after its eviction.
+permutation move_t add_late read_t snapshot move_t read_t commit read_t
+
+# A snapshot from before the cold rows moved back would see them nowhere.
+permutation move_t snapshot stop read_t commit read_t
+
+# A query locks the source before the mirror, so DDL must not hold the mirror while it waits.
+permutation move_t begin add add_column read_t commit read_t
+permutation move_t begin add stop read_t commit read_t
+permutation move_t begin add turn_off read_t commit read_t
+
+# Reading the queue does not make serializable transactions conflict with all writers.
+permutation move_t other_begin queue_locks other_commit
