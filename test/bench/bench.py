@@ -48,6 +48,7 @@ import sessions
 import simulated_s3
 import streaming
 import transforms
+import transparent
 import undo
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
@@ -62,7 +63,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "round_trips", "simulated_s3", "live_schema",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
-                         "skipping", "column_types", *UNDO_PARTS]
+                         "skipping", "column_types", "transparent", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -601,6 +602,10 @@ def bench_streaming(server, _):
 
 def bench_lookups(server, _):
     lookups.measure(server)
+
+
+def bench_transparent(server, _):
+    transparent.measure(server)
 
 
 def bench_lookup_trips(server, _):
