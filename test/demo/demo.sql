@@ -61,8 +61,10 @@ SELECT customer, sum(amount) FROM orders GROUP BY customer ORDER BY 2 DESC LIMIT
 SELECT customer, sum(amount) FROM orders_lake GROUP BY customer ORDER BY 2 DESC LIMIT 1;
 \timing off
 --
--- 8. Keep 90 days in PostgreSQL, and older orders only in the lake.
+-- 8. Keep 90 days in PostgreSQL, and older orders only in the lake.  A view keeps its total.
 CREATE INDEX ON orders (day);
-SELECT * FROM lake.set_tiering('orders', 'day', keep_local => '90 days');
+CREATE VIEW revenue AS SELECT sum(amount) AS total FROM orders;
+SELECT total, (SELECT count(*) FROM ONLY orders) AS rows_in_postgresql FROM revenue;
+SELECT * FROM lake.set_tiering('orders', 'day', keep_local => '90 days', transparent => true);
 CALL lake.refresh_mirrors();
-SELECT (SELECT count(*) FROM orders) AS in_postgresql, (SELECT count(*) FROM orders_lake) AS in_the_lake;
+SELECT total, (SELECT count(*) FROM ONLY orders) AS rows_in_postgresql FROM revenue;
