@@ -72,6 +72,17 @@ PREPARE from_function AS SELECT count(*) FROM inlined();
 EXECUTE from_function;
 CREATE OR REPLACE FUNCTION inlined(low int = 0) RETURNS SETOF parted STABLE LANGUAGE sql AS 'SELECT * FROM parted WHERE id > 30';
 EXECUTE from_function;
+CREATE FUNCTION fenced() RETURNS SETOF parted STABLE LANGUAGE sql AS 'SELECT * FROM parted OFFSET 0';
+SELECT try($$UPDATE tenants t SET name = 'x' FROM fenced() f WHERE f.id = t.id + 39 RETURNING (f).id, pg_typeof(f)$$);
+CREATE FUNCTION depth(n int) RETURNS SETOF int STABLE LANGUAGE sql
+  AS 'SELECT CASE WHEN n > 0 THEN (SELECT x FROM depth(n - 1) x) ELSE 0 END';
+CREATE FUNCTION reading_depth(n int) RETURNS SETOF int STABLE LANGUAGE sql
+  AS 'SELECT CASE WHEN n > 0 THEN (SELECT x FROM reading_depth(n - 1) x) ELSE (SELECT max(id) FROM parted) END';
+SELECT try('SELECT * FROM depth(3)'), try('SELECT * FROM reading_depth(3)');
+ALTER FUNCTION reading_depth STRICT;
+SELECT * FROM reading_depth(3);
+-- Imitating the check of a foreign key does not change what a view sees.
+SELECT fk."sum" FROM total fk /* pk ON ( pk." */;
 BEGIN;
 DECLARE c SCROLL CURSOR FOR SELECT id FROM parted WHERE id IN (1, 40);
 FETCH ALL FROM c;

@@ -54,6 +54,12 @@ SELECT try($$DELETE FROM parted WHERE at = current_date - 98 RETURNING id$$),
   try(format($$DELETE FROM parted WHERE at = %L RETURNING id$$, current_date - 98)),
   try(format($$SELECT FROM (SELECT FROM parted WHERE at = %L FOR UPDATE) s$$, current_date - 98));
 
+-- These reach a cold row only after other rows.
+SELECT try('SELECT id FROM events WHERE id >= 20 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED'),
+  try('SELECT id FROM (SELECT * FROM parted ORDER BY id OFFSET 20) s FOR UPDATE'),
+  try($$WITH RECURSIVE r (id) AS (SELECT 19 UNION ALL SELECT id FROM
+    (SELECT e.id FROM r JOIN events e ON e.id = r.id + 1 FOR UPDATE OF e) s) TABLE r$$);
+
 -- A volatile subquery runs once, and a volatile condition does not run in the check.
 SELECT try($$UPDATE events SET amount = 0 WHERE id IN (SELECT nextval('calls')) RETURNING id$$);
 SELECT try($$UPDATE events SET amount = 0 WHERE id = 3 AND nextval('calls') > 0 RETURNING id$$);

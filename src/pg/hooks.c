@@ -183,8 +183,8 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 	expansion = expand_transparent_tables(query, text, params);
 
 	/*
-	 * A rewrite could turn a check into a join, and the executor would not
-	 * find it.
+	 * Skip our rewrites if there are checks, which they could turn into
+	 * joins.
 	 */
 	prefetches = !expansion.has_checks && query_rewrite(query, may_prefetch(text, options));
 	plan = not_null_plan(plan_once, COMPAT_PLANNER_ARGUMENTS);

@@ -380,8 +380,8 @@ limits_equal(const Interval *a, const Interval *b)
 }
 
 /*
- * A query on a mirror locks that first, but one on a transparent table locks the source first.
- * Waiting for either table while holding the other could therefore deadlock with one of them.
+ * Never waits for one of the two tables while it holds the other.  A query on a mirror locks that
+ * first, but one on a transparent table locks the source first.
  */
 void
 mirror_lock_exclusively(const Mirror *mirror)

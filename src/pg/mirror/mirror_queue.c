@@ -14,7 +14,6 @@
 #include "commands/trigger.h"
 #include "executor/spi.h"
 #include "parser/parse_relation.h"
-#include "storage/bufmgr.h"
 #include "storage/procarray.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
@@ -265,19 +264,6 @@ mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit)
 	return count;
 }
 
-static bool
-is_visible(Relation queue, TupleTableSlot *entry, Snapshot snapshot)
-{
-	Buffer		buffer = ((BufferHeapTupleTableSlot *) entry)->buffer;
-	bool		result;
-
-	Assert(TTS_IS_BUFFERTUPLE(entry));
-	LockBuffer(buffer, BUFFER_LOCK_SHARE);
-	result = HeapTupleSatisfiesVisibility(((HeapTupleTableSlot *) entry)->tuple, snapshot, buffer);
-	LockBuffer(buffer, BUFFER_LOCK_UNLOCK);
-	return result;
-}
-
 bool
 mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan span,
 					  Snapshot snapshot)
@@ -304,7 +290,7 @@ mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan s
 		scan = compat_begin_scan(queue, snapshot != NULL ? snapshot : &any);
 	while (!result && table_scan_getnextslot(scan, ForwardScanDirection, entry))
 		result = boundary_row_is_in(boundary, entry, attnum, span) &&
-			(snapshot == NULL || is_visible(queue, entry, snapshot));
+			(snapshot == NULL || table_tuple_satisfies_snapshot(queue, entry, snapshot));
 	ExecDropSingleTupleTableSlot(entry);
 	table_endscan(scan);
 	table_close(queue, NoLock);

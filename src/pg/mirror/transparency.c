@@ -12,6 +12,7 @@
 #include "catalog/pg_inherits.h"
 #include "fmgr.h"
 #include "storage/proc.h"
+#include "storage/procarray.h"
 #include "storage/sinval.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
@@ -34,7 +35,7 @@ static struct
 	bool		is_valid;
 	Oid			registry;		/* lake_private.mirrors, or InvalidOid */
 	List	   *sources;		/* in CacheMemoryContext */
-	LocalTransactionId loaded_in;
+	List	   *former;			/* others that a snapshot may see as such */
 }			tables;
 
 static bool is_preloaded = false;
@@ -51,22 +52,32 @@ static void
 load_tables(void)
 {
 	MemoryContext caller;
-	List	   *sources;
+	SnapshotData any;
+	List	   *sources = NIL;
+	List	   *recent = NIL;
 	uint64		invalidations;
 
-	/* A change that is announced during the read would never be noticed. */
+	/*
+	 * Repeat the read if an invalidation arrives, which would otherwise be
+	 * lost.
+	 */
 	do
 	{
 		invalidations = SharedInvalidMessageCounter;
 		tables.registry = mirror_registry();
-		sources = OidIsValid(tables.registry) ? mirror_transparent_sources(NULL) : NIL;
+		if (!OidIsValid(tables.registry))
+			continue;
+		sources = mirror_transparent_sources(NULL);
+		InitNonVacuumableSnapshot(any, GlobalVisTestFor(NULL));
+		recent = mirror_transparent_sources(&any);
 	} while (invalidations != SharedInvalidMessageCounter);
 	list_free(tables.sources);
-	tables.sources = NIL;
+	list_free(tables.former);
+	tables.sources = tables.former = NIL;
 	caller = MemoryContextSwitchTo(CacheMemoryContext);
 	tables.sources = list_copy(sources);
+	tables.former = list_difference_oid(recent, sources);
 	MemoryContextSwitchTo(caller);
-	tables.loaded_in = compat_local_xid(MyProc);
 	tables.is_valid = true;
 }
 
@@ -89,26 +100,27 @@ transparent_mirror(Oid source)
 	return mirror != NULL && mirror_is_transparent(mirror) ? mirror : NULL;
 }
 
-/* The snapshots of a transaction that began after the list was loaded see no other list. */
 void
 transparency_check_snapshot(const QueryDesc *query)
 {
-	List	   *former;
-
-	(void) transparency_is_in_use();
-	if (tables.loaded_in != compat_local_xid(MyProc) || !OidIsValid(tables.registry) ||
-		IsParallelWorker() || query->snapshot == InvalidSnapshot)
+	if (!tables.is_valid)
+		load_tables();
+	if (tables.former == NIL || IsParallelWorker() || query->snapshot == InvalidSnapshot)
 		return;
-	former = mirror_transparent_sources(query->snapshot);
 	foreach_ptr(const RangeTblEntry, rte, query->plannedstmt->rtable)
 	{
-		if (rte->rtekind == RTE_RELATION && rte->enrname == NULL &&
-			list_member_oid(former, rte->relid) && transparent_mirror(rte->relid) == NULL)
+		if (rte->rtekind != RTE_RELATION || rte->enrname != NULL ||
+			!list_member_oid(tables.former, rte->relid))
+			continue;
+		if (list_member_oid(mirror_transparent_sources(query->snapshot), rte->relid))
 			ereport(ERROR,
 					errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					errmsg("could not serialize access to table \"%s\"", get_rel_name(rte->relid)),
 					errdetail("Its transparent tiering has ended since the snapshot was taken."),
 					errhint("The transaction might succeed if retried."));
+
+		/* The table leaves that list once the older snapshots are gone. */
+		tables.is_valid = false;
 	}
 }
 
@@ -224,7 +236,7 @@ lakefdw_system_column(PG_FUNCTION_ARGS)
 
 /* ---- restrictions ---- */
 
-/* A query on the parent would miss the cold rows. */
+/* Rejects a table that has a parent, since a query on that would miss the cold rows. */
 static void
 check_parents(Oid source)
 {

@@ -54,7 +54,6 @@
 #include "pg/relation/replica.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/history.h"
@@ -160,10 +159,7 @@ open_relation(PlannerInfo *root, RelOptInfo *baserel, Oid relid, LakePlan *plan)
 	LakeOpen	options = {.user = baserel->userid, .defers_checks = true};
 
 	if (replica_is_read_for_source(planner_rt_fetch(baserel->relid, root)))
-	{
-		options.user = relation_owner(relid);
 		options.selector = &current;
-	}
 	plan->need = IS_OTHER_REL(baserel) ? NEED_POSSIBLE :
 		root->parent_root != NULL ? NEED_PROBABLE : NEED_CERTAIN;
 	plan->relation = lake_relation_create(relid, &options);
@@ -219,6 +215,24 @@ open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 							selector.snapshot_id);
 }
 
+void
+plan_check_privileges(const Query *query, RangeTblEntry *rte)
+{
+	ExecutorCheckPerms_hook_type hook = ExecutorCheckPerms_hook;
+
+	/* Hooks expect a running statement, and pgaudit crashes without one. */
+	PG_TRY();
+	{
+		ExecutorCheckPerms_hook = NULL;
+		compat_check_permissions(query, rte);
+	}
+	PG_FINALLY();
+	{
+		ExecutorCheckPerms_hook = hook;
+	}
+	PG_END_TRY();
+}
+
 /*
  * Checks privileges before the table is opened.  The executor checks them
  * too, but planning errors could reveal snapshot IDs and file names before
@@ -228,20 +242,9 @@ open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 static void
 check_permissions(PlannerInfo *root, Index varno)
 {
-	ExecutorCheckPerms_hook_type hook = ExecutorCheckPerms_hook;
 	const AppendRelInfo *member = root->append_rel_array ? root->append_rel_array[varno] : NULL;
 
-	/* Hooks expect a running statement, and pgaudit crashes without one. */
-	PG_TRY();
-	{
-		ExecutorCheckPerms_hook = NULL;
-		compat_check_permissions(root->parse, planner_rt_fetch(varno, root));
-	}
-	PG_FINALLY();
-	{
-		ExecutorCheckPerms_hook = hook;
-	}
-	PG_END_TRY();
+	plan_check_privileges(root->parse, planner_rt_fetch(varno, root));
 	if (member != NULL)
 		check_permissions(root, member->parent_relid);
 }

@@ -53,4 +53,7 @@ extern struct LakePlan *plan_open_for_source(PlannerInfo *root, RelOptInfo *base
  */
 extern Path *plan_partial_path(PlannerInfo *root, RelOptInfo *baserel, int workers);
 
+/* Raises 42501 unless the privileges of a query's entry are held, as the executor would later. */
+extern void plan_check_privileges(const Query *query, RangeTblEntry *rte);
+
 #endif							/* LAKE_PLAN_H */

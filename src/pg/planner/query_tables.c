@@ -15,6 +15,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/query_tables.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
@@ -34,7 +35,7 @@ static bool
 is_candidate(const RangeTblEntry *rte)
 {
 	return rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
-		rte->tablesample == NULL && IS_NAMED(rte);
+		rte->tablesample == NULL && IS_NAMED(rte) && !replica_is_read_for_source(rte);
 }
 
 bool

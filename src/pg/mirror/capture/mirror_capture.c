@@ -25,8 +25,8 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/mirror/mirror_objects.h"
 #include "pg/ddl/ddl_definition.h"
+#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
@@ -366,7 +366,7 @@ capture_row(const TriggerData *data)
 	table_close(queue, NoLock);
 }
 
-/* TRUNCATE would leave the cold rows of a transparent table. */
+/* Rejects TRUNCATE of a transparent table while it has cold rows, which would remain. */
 static void
 check_truncate(const Mirror *mirror)
 {

@@ -123,25 +123,34 @@ prepare_old_rows(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan, const Mirro
 		rel->tuples = rel->pages = 0;
 }
 
+/* Is the relation no mirror, or one whose source does not contribute to this scan? */
+static bool
+reads_only_lake(const PlannerInfo *root, const RelOptInfo *rel, const LakePlan *plan)
+{
+	const LakeRelation *relation = plan->relation;
+	const MirrorWriter *writer = mirror_writer_of(relation->relid);
+
+	if (!relation->is_replica || relation->options->selector.kind != LAKE_SELECT_CURRENT)
+		return true;
+
+	/* A change of cold rows fails if the source's half returns a row to it. */
+	if (bms_is_member(rel->relid, root->all_result_relids) &&
+		(mirror_tiering_column(relation->relid) == NULL || root->parse->mergeActionList != NIL))
+		return true;
+	return (writer != NULL && !writer->reads_cold_rows) ||
+		mirror_get(relation->relid)->phase == MIRROR_DETACHED;
+}
+
 void
 mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 {
-	const LakeTableOptions *options = plan->relation->options;
-	const MirrorWriter *writer = mirror_writer_of(plan->relation->relid);
 	MirrorUse	use = find_use(root, rel, plan);
 	const Mirror *mirror;
 	Relation	queue;
 	BlockNumber pages;
 	double		visible_fraction;
 
-	/* A change of cold rows fails if the source's half returns a row to it. */
-	if (!replica_is_read_for_source(planner_rt_fetch(rel->relid, root)) &&
-		(!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
-		 (bms_is_member(rel->relid, root->all_result_relids) &&
-		  (mirror_tiering_column(plan->relation->relid) == NULL ||
-		   root->parse->mergeActionList != NIL)) ||
-		 (writer != NULL && !writer->reads_cold_rows) ||
-		 mirror_get(plan->relation->relid)->phase == MIRROR_DETACHED))
+	if ((use == MIRROR_USE_NAMED || use == MIRROR_USE_INSTEAD) && reads_only_lake(root, rel, plan))
 		return;
 	mirror = mirror_of_target(plan->relation->relid);
 	plan->replica = palloc(sizeof *plan->replica);

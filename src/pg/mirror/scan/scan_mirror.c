@@ -508,7 +508,6 @@ begin_transparent(LakeScan *scan)
 	}
 	self->mirror = mirror_of_target(scan_relid(scan));
 	self->queue = table_open(self->mirror->queue, NoLock);
-	scan->mapping.oid = self->mirror->owner;
 	scan->startup.leader_selector = &current;
 
 	/*

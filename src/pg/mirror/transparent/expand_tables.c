@@ -14,6 +14,7 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "replication/walsender.h"
+#include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/mirror/transparency.h"
@@ -22,28 +23,34 @@
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
+#include "pg/util/internal_query.h"
 
 typedef struct ExpandWalk
 {
 	Expansion	result;
 	ParamListInfo parameters;
 	List	   *outer;			/* the Querys around the current node */
+	List	   *functions;		/* the OIDs of those that are being inlined */
+	bool		has_recursion;	/* does the outermost of them call itself? */
 	int			tables;			/* transparent ones seen so far */
 } ExpandWalk;
 
 static bool expand_node(Node *node, void *arg);
 
-static bool
-calls_sql_function(const RangeTblEntry *rte)
+/* Returns the set-returning SQL function that an entry calls, or InvalidOid. */
+static Oid
+sql_function_of(const RangeTblEntry *rte)
 {
 	const FuncExpr *call;
+	Oid			language;
 
 	if (rte->rtekind != RTE_FUNCTION || list_length(rte->functions) != 1)
-		return false;
+		return InvalidOid;
 	call = (const FuncExpr *) linitial_node(RangeTblFunction, rte->functions)->funcexpr;
-	return IsA(call, FuncExpr) && call->funcretset &&
-		GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang,
-						ObjectIdGetDatum(call->funcid)) == SQLlanguageId;
+	if (!IsA(call, FuncExpr) || !call->funcretset)
+		return InvalidOid;
+	language = GetSysCacheOid1(PROCOID, Anum_pg_proc_prolang, ObjectIdGetDatum(call->funcid));
+	return language == SQLlanguageId ? call->funcid : InvalidOid;
 }
 
 /* Does what preprocess_function_rtes() would, if the function's body has a transparent table. */
@@ -53,8 +60,14 @@ expand_function(ExpandWalk *walk, Query *query, RangeTblEntry *rte)
 	PlannerInfo root = {.type = T_PlannerInfo, .parse = query};
 	RangeTblEntry call = *rte;
 	int			tables_before = walk->tables;
+	Oid			function = sql_function_of(rte);
 	Query	   *body;
 
+	if (list_member_oid(walk->functions, function))
+	{
+		walk->has_recursion = true;
+		return;
+	}
 	if (walk->result.inlined == NULL)
 	{
 		walk->result.inlined = makeNode(PlannerGlobal);
@@ -65,12 +78,23 @@ expand_function(ExpandWalk *walk, Query *query, RangeTblEntry *rte)
 	body = compat_inline_function(&root, &call);
 	if (body == NULL)
 		return;
+	walk->has_recursion &= walk->functions != NIL;
+	walk->functions = lappend_oid(walk->functions, function);
 	expand_node((Node *) body, walk);
+	walk->functions = list_delete_last(walk->functions);
 	if (walk->tables == tables_before)
 		return;
+	if (walk->has_recursion)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("recursive SQL function \"%s\" cannot read a transparent table",
+					   get_func_name(function)),
+				errhint("Declare the function STRICT or VOLATILE, so that it is not inlined."));
+
+	/* The functions stay, since they give the type of the whole row. */
 	rte->rtekind = RTE_SUBQUERY;
 	rte->subquery = body;
-	rte->functions = NIL;
+	rte->functions = call.functions;
 }
 
 /* Tree walker that works from the bottom up, so that a check copies finished subqueries. */
@@ -88,7 +112,7 @@ expand_node(Node *node, void *arg)
 	query_tree_walker(query, expand_node, walk, QTW_IGNORE_JOINALIASES);
 	foreach_node(RangeTblEntry, rte, query->rtable)
 	{
-		if (calls_sql_function(rte))
+		if (OidIsValid(sql_function_of(rte)))
 			expand_function(walk, query, rte);
 		own_tables += tier_union_mirror(rte) != NULL;
 	}
@@ -108,19 +132,21 @@ starts_with(const char *text, const char *prefix)
 }
 
 /*
- * Is this a query by which the server checks a foreign key or carries out its action?  It names a
- * partitioned table without ONLY.  The triggers that an action fires run in the same security
- * context, so only the text tells their queries apart.
+ * Is this a table by which the server checks a foreign key, carries out its action, or makes the
+ * first copy for a subscription?  Those queries name a partitioned table without ONLY.  Only their
+ * text tells them apart, and whoever imitates that gains no more than by writing ONLY.
  */
 static bool
-is_constraint_query(const char *text)
+is_named_by_server(const RangeTblEntry *rte, const char *text)
 {
-	if (text == NULL)
-		return false;
+	const char *alias = rte->eref->aliasname;
+
 	if (starts_with(text, "SELECT fk.\""))
-		return strstr(text, " pk ON ( pk.\"") != NULL;
-	return InNoForceRLSOperation() && strstr(text, " WHERE ") != NULL &&
-		strstr(text, " OPERATOR(") != NULL &&
+		return (strcmp(alias, "fk") == 0 || strcmp(alias, "pk") == 0) &&
+			strstr(text, " pk ON ( pk.\"") != NULL;
+	if (starts_with(text, "COPY (SELECT "))
+		return am_walsender;
+	return InNoForceRLSOperation() && strstr(text, " OPERATOR(") != NULL &&
 		(starts_with(text, "SELECT 1 FROM ") || starts_with(text, "UPDATE ") ||
 		 starts_with(text, "DELETE FROM "));
 }
@@ -130,14 +156,15 @@ expand_transparent_tables(Query *statement, const char *text, ParamListInfo para
 {
 	ExpandWalk	walk = {.parameters = parameters};
 
-	walk.result.is_skipped = !transparency_is_in_use();
-
-	/*
-	 * The initial copy of a subscription must agree with the changes that
-	 * follow.
-	 */
-	if (!walk.result.is_skipped && !am_walsender && !is_constraint_query(text))
-		expand_node((Node *) statement, &walk);
+	if (!transparency_is_in_use())
+		return (Expansion) {.is_skipped = true};
+	foreach_node(RangeTblEntry, rte, statement->rtable)
+	{
+		if (rte->relkind == RELKIND_PARTITIONED_TABLE && text != NULL &&
+			is_named_by_server(rte, text))
+			rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+	}
+	expand_node((Node *) statement, &walk);
 	return walk.result;
 }
 
@@ -145,8 +172,8 @@ void
 expansion_finish(const Expansion *expansion, PlannedStmt *plan)
 {
 	/*
-	 * The planner may have waited for a table of an inlined function to
-	 * become transparent.
+	 * Do not keep the plan if the planner has waited for a table to become
+	 * transparent.
 	 */
 	if (expansion->is_skipped && transparency_is_in_use())
 		plan->transientPlan = true;

@@ -27,7 +27,13 @@ static void
 note_entry(TraitWalk *walk, const RangeTblEntry *rte)
 {
 	walk->policies = rte->securityQuals;
-	walk->traits.uses_cte |= rte->rtekind == RTE_CTE && rte->ctelevelsup >= walk->depth;
+	if (rte->rtekind == RTE_CTE && rte->ctelevelsup >= walk->depth)
+	{
+		walk->traits.uses_cte = true;
+
+		/* The work table of a recursive query changes like an outer value. */
+		walk->traits.uses_outer_level |= rte->self_reference;
+	}
 
 	/* On a foreign table, that clause selects a version. */
 	walk->traits.has_effects |= rte->tablesample != NULL && rte->relkind != RELKIND_FOREIGN_TABLE;

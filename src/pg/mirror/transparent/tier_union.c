@@ -26,10 +26,12 @@
 
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/tier_union.h"
+#include "pg/planner/plan.h"
 #include "pg/planner/time_travel.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
+#include "pg/util/lake_objects.h"
 
 typedef struct TierUnion
 {
@@ -81,7 +83,7 @@ tier_subquery_entry(Query *subquery, const char *name)
 	return rte;
 }
 
-/* Returns an entry that needs no privilege, and that the marker keeps from being replaced. */
+/* Returns an entry that the marker keeps from being replaced. */
 static RangeTblEntry *
 table_entry(Oid relid, const char *marker)
 {
@@ -97,6 +99,16 @@ table_entry(Oid relid, const char *marker)
 	rte->eref = makeAlias(get_rel_name(relid), NIL);
 	rte->enrname = pstrdup(marker);
 	return rte;
+}
+
+/* Like tier_select(), for such an entry.  As in a view, it is read with its owner's privileges. */
+static Query *
+select_as_owner(RangeTblEntry *rte, const List *exprs, Expr *qual)
+{
+	Query	   *query = tier_select(rte, exprs, qual);
+
+	compat_require_privilege(query, rte, ACL_SELECT, relation_owner(rte->relid));
+	return query;
 }
 
 /* Returns a Var for a column of the table with range table index 1. */
@@ -141,12 +153,12 @@ source_constant(const Mirror *mirror)
 							  ObjectIdGetDatum(mirror->source), false, true);
 }
 
-/* Returns "time < boundary" for the source or the mirror, with range table index 1. */
+/* Returns "time < boundary". */
 static Expr *
-is_old(const Mirror *mirror, Oid relid)
+below_boundary(const Mirror *mirror, const Var *column)
 {
 	static const Oid types[] = {REGCLASSOID, ANYELEMENTOID};
-	Expr	   *time = base_value(column_var(relid, mirror->tiering_column));
+	Expr	   *time = base_value(column);
 	Oid			type = exprType((Node *) time);
 	Oid			function = time_travel_companion("tiering_boundary", types, lengthof(types));
 	List	   *arguments = list_make2(source_constant(mirror),
@@ -156,6 +168,13 @@ is_old(const Mirror *mirror, Oid relid)
 
 	return (Expr *) internal_comparison((Node *) time, BTLessStrategyNumber, (Node *) boundary,
 										InvalidOid);
+}
+
+/* Likewise for the source or the mirror, with range table index 1. */
+static Expr *
+is_old(const Mirror *mirror, Oid relid)
+{
+	return below_boundary(mirror, column_var(relid, mirror->tiering_column));
 }
 
 /* ---- cold rows ---- */
@@ -171,20 +190,18 @@ tier_key_columns(const Mirror *mirror, Index rtindex)
 	return key;
 }
 
-/* During a restore, the key may still be missing.  Every old row then counts as cold. */
 Expr *
 tier_is_cold(const Mirror *mirror, const List *key)
 {
 	List	   *matches = list_make1(is_old(mirror, mirror->source));
 	SubLink    *exists = makeNode(SubLink);
-	Expr	   *time = base_value(linitial(key));
-	OpExpr	   *below = (OpExpr *) is_old(mirror, mirror->source);
+	Expr	   *below = below_boundary(mirror, linitial(key));
 	ListCell   *inner;
 	ListCell   *outer;
 
-	linitial(below->args) = time;
+	/* Count every old row as cold while a restore has yet to create the key. */
 	if (!mirror->has_key)
-		return (Expr *) below;
+		return below;
 	forboth(inner, tier_key_columns(mirror, 1), outer, key)
 	{
 		Expr	   *value = base_value(lfirst(outer));
@@ -197,8 +214,8 @@ tier_is_cold(const Mirror *mirror, const List *key)
 	}
 	exists->subLinkType = EXISTS_SUBLINK;
 	exists->location = -1;
-	exists->subselect = (Node *) tier_select(table_entry(mirror->source, INTERNAL_ENTRY_NAME), NIL,
-											 make_ands_explicit(matches));
+	exists->subselect = (Node *) select_as_owner(table_entry(mirror->source, INTERNAL_ENTRY_NAME),
+												 NIL, make_ands_explicit(matches));
 	return make_andclause(list_make2(below, make_notclause((Expr *) exists)));
 }
 
@@ -229,8 +246,8 @@ mirror_row(const TierUnion *self, const Var *var)
 }
 
 /*
- * A null would make a later UPDATE by ctid miss the row.  So reading a system column is an error,
- * and a comparison with a ctid that has been read cannot match a cold row.
+ * Returns an expression that raises an error for a system column.  A null would make a later UPDATE
+ * by ctid miss the row.  Since a ctid that has been read is that of a hot row, a check needs none.
  */
 static Expr *
 mirror_system_column(const TierUnion *self, const Var *var)
@@ -265,8 +282,8 @@ mirror_value(const TierUnion *self, const Var *var)
 	column = column_var(mirror->target, name);
 
 	/*
-	 * The source has enforced the constraints of a domain, which the mirror
-	 * does not have.
+	 * The mirror has the base type of a domain, whose constraints the source
+	 * has enforced.
 	 */
 	if (column->vartype != getBaseType(var->vartype))
 		ereport(ERROR,
@@ -299,7 +316,7 @@ lake_arm(TierUnion *self, List *policies)
 		values = lappend(values, mirror_value(self, var));
 	rte->securityQuals = (List *) replace_rte_variables((Node *) policies, 1, 0, translate_var,
 														self, NULL);
-	return tier_select(rte, lappend(values, is_old(mirror, mirror->target)), NULL);
+	return select_as_owner(rte, lappend(values, is_old(mirror, mirror->target)), NULL);
 }
 
 /* Reuses the query's own entry, with its privilege checks. */
@@ -445,6 +462,12 @@ tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows r
 				errmsg("TABLESAMPLE is not supported for transparent table \"%s\"",
 					   RelationGetRelationName(self.source)),
 				errhint("Use a condition such as random() < 0.1 instead."));
+
+	/*
+	 * The planner would otherwise show the mirror's statistics to the
+	 * operators of any role.
+	 */
+	plan_check_privileges(query, rte);
 	ChangeVarNodes((Node *) policies, rtindex, 1, 0);
 	rte->securityQuals = NIL;
 	*query = *(Query *) replace_rte_variables((Node *) query, rtindex, 0, renumber_var, &self,

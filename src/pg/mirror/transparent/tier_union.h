@@ -22,8 +22,8 @@ extern Mirror *tier_union_mirror(const RangeTblEntry *rte);
 /*
  * Replaces the entry of a transparent table by a subquery for some of its rows, under the same
  * policies.  Only TIER_ALL_ROWS keeps the entry's privilege checks.  All nodes of the query are
- * replaced by copies.  Locks the mirror.  Raises 0A000 for TABLESAMPLE, and 55000 if the mirror
- * lacks a column.
+ * replaced by copies.  Locks the mirror.  Raises 42501 if those fail, 0A000 for TABLESAMPLE, and
+ * 55000 if the mirror lacks a column.
  */
 extern void tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows);
 

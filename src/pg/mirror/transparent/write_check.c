@@ -142,7 +142,7 @@ share_ctes(const List *levels)
 		{
 			QueryTraits traits = query_traits(cte->ctequery);
 
-			if (traits.has_limit)
+			if (traits.has_limit || traits.has_effects)
 				cte->ctematerialized = CTEMaterializeAlways;
 			is_independent &= !traits.uses_outer_level;
 		}
@@ -180,6 +180,17 @@ reference_to(Index rtindex)
 
 	reference->rtindex = rtindex;
 	return reference;
+}
+
+/* Returns an entry for one row without columns. */
+static RangeTblEntry *
+empty_entry(void)
+{
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+
+	rte->rtekind = RTE_RESULT;
+	rte->eref = makeAlias("*RESULT*", NIL);
+	return rte;
 }
 
 /* Starts a check for the written table with this index, from a copy of the statement's level. */
@@ -227,13 +238,7 @@ keep_only_table(Check *check)
 	/* The other entries keep their places, so that no Var has to change. */
 	query->rtable = NIL;
 	while (list_length(query->rtable) + 1 < table->rtindex)
-	{
-		RangeTblEntry *unused = makeNode(RangeTblEntry);
-
-		unused->rtekind = RTE_RESULT;
-		unused->eref = makeAlias("unused", NIL);
-		query->rtable = lappend(query->rtable, unused);
-	}
+		query->rtable = lappend(query->rtable, empty_entry());
 	query->rtable = lappend(query->rtable, own);
 	query->jointree = makeFromExpr(list_make1(reference_to(table->rtindex)),
 								   (Node *) make_ands_explicit(quals));
@@ -288,6 +293,11 @@ can_follow_limit(const Check *check)
 {
 	const Query *query = check->query;
 
+	foreach_node(RowMarkClause, mark, query->rowMarks)
+	{
+		if (mark->waitPolicy == LockWaitSkip)
+			return false;
+	}
 	return query->limitCount != NULL && !check->is_partial && check->table.level == query &&
 		!query->hasTargetSRFs &&
 		can_repeat(check, (Node *) list_make3(sort_columns(query, 0), query->limitCount,
@@ -345,6 +355,24 @@ select_first_rows(const Check *check)
 	return select;
 }
 
+/*
+ * Removes OFFSET from the subqueries that a locking clause covers, where it would skip cold rows.
+ */
+static void
+remove_offsets(const Query *query)
+{
+	foreach_node(RangeTblEntry, rte, query->rtable)
+	{
+		Query	   *subquery = covered_subquery(rte);
+
+		if (subquery == NULL)
+			continue;
+		if (subquery->limitOffset != NULL)
+			subquery->limitOffset = subquery->limitCount = NULL;
+		remove_offsets(subquery);
+	}
+}
+
 /* Adds an unused column to a query, whose value is the first row of a check. */
 static void
 add_subquery(Query *query, Query *check, const char *name)
@@ -389,6 +417,7 @@ finish_check(Query *statement, Check *check)
 	else
 	{
 		rows = select_matches(check->query);
+		remove_offsets(rows);
 		tier_union_replace(check->table.level == check->query ? rows : check->table.level,
 						   check->table.rtindex, mirror, TIER_COLD_ROWS);
 	}
@@ -399,7 +428,7 @@ finish_check(Query *statement, Check *check)
 				 check->is_partial ? PARTIAL_CHECK : EXACT_CHECK);
 }
 
-/* WHEN NOT MATCHED BY SOURCE affects the cold rows that the first check has not found. */
+/* Adds a check for each action WHEN NOT MATCHED BY SOURCE, which can affect any cold row. */
 static void
 check_unmatched_rows(Query *merge, bool may_read_ctes)
 {
@@ -419,29 +448,35 @@ check_unmatched_rows(Query *merge, bool may_read_ctes)
 	}
 }
 
+/* Returns an expression for the name of a cursor, which a PL/pgSQL variable can hold. */
+static Node *
+cursor_name(const CurrentOfExpr *current)
+{
+	Param	   *variable;
+
+	if (current->cursor_name != NULL)
+		return (Node *) makeConst(REFCURSOROID, -1, InvalidOid, -1,
+								  CStringGetTextDatum(current->cursor_name), false, false);
+	variable = makeNode(Param);
+	variable->paramkind = PARAM_EXTERN;
+	variable->paramid = current->cursor_param;
+	variable->paramtype = REFCURSOROID;
+	variable->paramtypmod = -1;
+	return (Node *) variable;
+}
+
 /* Adds a check of the cursor instead, and returns true, if the query has WHERE CURRENT OF. */
 static bool
 check_current_of(Query *query)
 {
 	foreach_ptr(Node, qual, conjuncts(query->jointree->quals))
 	{
-		const CurrentOfExpr *current = (const CurrentOfExpr *) qual;
-		RangeTblEntry *one_row = makeNode(RangeTblEntry);
-		Param	   *parameter = makeNode(Param);
-		Node	   *name = (Node *) parameter;
+		List	   *name;
 
 		if (!IsA(qual, CurrentOfExpr))
 			continue;
-		parameter->paramkind = PARAM_EXTERN;
-		parameter->paramid = current->cursor_param;
-		parameter->paramtype = REFCURSOROID;
-		parameter->paramtypmod = -1;
-		if (current->cursor_name != NULL)
-			name = (Node *) makeConst(REFCURSOROID, -1, InvalidOid, -1,
-									  CStringGetTextDatum(current->cursor_name), false, false);
-		one_row->rtekind = RTE_RESULT;
-		one_row->eref = makeAlias("cursor", NIL);
-		add_subquery(query, tier_select(one_row, list_make1(name), NULL), CURSOR_CHECK);
+		name = list_make1(cursor_name((CurrentOfExpr *) qual));
+		add_subquery(query, tier_select(empty_entry(), name, NULL), CURSOR_CHECK);
 		return true;
 	}
 	return false;
@@ -482,7 +517,7 @@ reject_cold_row(Oid source, bool is_partial)
 			transparency_change_hint(transparent_mirror(source)));
 }
 
-/* A cursor with a locking clause has passed a check of its own. */
+/* Rejects a cursor without a locking clause.  Any other has passed a check of its own. */
 static void
 check_cursor(const char *name)
 {
