@@ -221,6 +221,8 @@ SELECT lake.set_tiering('chosen', transparent => true);
 
 SELECT lake.stop_tiering('parted');
 SELECT count(*), (SELECT count(*) FROM parted_new), (SELECT transparent FROM lake.mirrors WHERE source = 'parted'::regclass) FROM parted;
-DROP SCHEMA transparent, transparent_twin CASCADE;
+
+-- This drops the transparent table events together with its mirror.
 DROP OWNED BY regress_transparent_owner, regress_transparent_tenant;
+DROP SCHEMA transparent, transparent_twin CASCADE;
 DROP ROLE regress_transparent_owner, regress_transparent_tenant;

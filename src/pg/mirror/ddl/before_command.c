@@ -322,8 +322,16 @@ source_leaves(const Node *statement, Oid source)
 		if (is_tiered(mirror))
 			remember_leaving(statement, list_make1_oid(source));
 	}
-	if (ends_now)
-		end_with_source(mirror, NULL, survives);
+	if (!ends_now)
+		return;
+
+	/* While its source still exists, a transparent mirror cannot end. */
+	if (mirror->is_transparent)
+	{
+		mirror->is_transparent = false;
+		mirror_store(mirror);
+	}
+	end_with_source(mirror, NULL, survives);
 }
 
 /* Prepares for DROP SCHEMA or DROP OWNED.  Returns the sources that it drops. */
