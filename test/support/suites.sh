@@ -387,7 +387,7 @@ suite_sessions()
 			"lakefdw.maintenance_lock_timeout = 5min" || return 1
 	local -x PYTHONPATH=test/differential:test/support
 	[ -n "${MATRIX:-}" ] || "$READERS_PYTHON" -m sessions || status=1
-	[ -n "${REPLAY:-}" ] || "$READERS_PYTHON" -u -m sessions.recovery || status=1
+	[ -n "${REPLAY:-}${TESTS:-}" ] || "$READERS_PYTHON" -u -m sessions.recovery || status=1
 	check_server_log || status=1
 	sum_totals "$LOG/sessions.log"
 	return $status

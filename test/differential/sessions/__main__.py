@@ -1,9 +1,10 @@
 """Tests concurrent sessions; see "Concurrent sessions" in test/README.md.
 
-Needs an empty cluster that preloads the test library.  Reads SEED, DURATION and REPLAY from
-the environment.
+Needs an empty cluster that preloads the test library.  Reads SEED, DURATION, TESTS and REPLAY
+from the environment.
 """
 import collections
+import functools
 import itertools
 import os
 import random
@@ -13,6 +14,8 @@ import time
 import differential
 from . import databases, runner
 from .scripts import Script
+from .transparent import TransparentRunner
+from .transparent_scripts import TransparentScript
 
 # Minimum counts in each round of scripts, which show that they test something.
 ROUND = 40
@@ -24,35 +27,70 @@ REQUIRED = {
     ("committed", "REPEATABLE READ"): 10, ("committed", "SERIALIZABLE"): 3,
     ("succeeded with", "swap_source"): 3,
     ("mirror compared", "with cold rows"): 20, ("other engines", "tables"): 40}
+TRANSPARENT_ROUND = 10
+TRANSPARENT_REQUIRED = {
+    **{(f"compared {kind}", level): 2 for kind in ("read", "change")
+       for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")},
+    ("compared lock", "READ COMMITTED"): 2, ("compared as", "tenant"): 40, ("rows", "affected"): 50,
+    ("compared after waiting", "pause"): 5, ("compared after waiting", "relation"): 1,
+    ("errors of change", "55000"): 10, ("errors of change", "40001"): 1,
+    ("succeeded", "migrate"): 30, ("succeeded", "maintain"): 30, ("succeeded", "stop_tiering"): 2}
 
 
-def scripts():
+def mixed_script(generator, index):
+    return Script(generator, is_parallel=index % 4 == 3)
+
+
+def transparent_script(generator, index):
+    return TransparentScript(generator, ("plain", "partitioned")[index % 2])
+
+
+# "share" is the multiple of DURATION that the scripts run for.
+Source = collections.namedtuple("Source", "script runner share required round")
+SOURCES = {"sessions": Source(mixed_script, runner.Runner, 1, REQUIRED, ROUND),
+           "transparent": Source(transparent_script, TransparentRunner, 1 / 3, TRANSPARENT_REQUIRED, TRANSPARENT_ROUND)}
+
+
+def scripts(title, source):
     """Yields (name, script).  A script depends only on its name."""
     if replay := os.environ.get("REPLAY"):
-        yield "replay", differential.read_script(replay)
+        yield f"{title}-replay", differential.read_script(replay)
         return
-    deadline = time.monotonic() + float(os.environ.get("DURATION") or 120)
+    deadline = time.monotonic() + float(os.environ.get("DURATION") or 120) * source.share
     for index in itertools.takewhile(lambda _: time.monotonic() < deadline, itertools.count()):
-        name = f"sessions-{os.environ.get('SEED') or 1}-{index}"
-        yield name, list(Script(random.Random(name), is_parallel=index % 4 == 3).lines())
+        name = f"{title}-{os.environ.get('SEED') or 1}-{index}"
+        yield name, list(source.script(random.Random(name), index).lines())
         if index % ROUND == ROUND - 1:
             databases.administer("heap", "VACUUM")
 
 
-def main():
+def run_source(title, source):
+    """Returns the numbers of passed and failed scripts."""
     counts, kinds = collections.Counter(), set()
-    databases.administer("postgres", "CREATE DATABASE heap")
-    for name, script in scripts():
-        outcome = runner.run_script(script, counts)
+    run_script = functools.partial(runner.run_script, runner_class=source.runner)
+    for name, script in scripts(title, source):
+        outcome = run_script(script, counts)
         counts["scripts", "failed" if outcome else "passed"] += 1
         if outcome:
             # Shrinking is slow, and one fault tends to fail many scripts.
             if outcome[0].kind not in kinds:
-                outcome = differential.minimize(*outcome, runner.run_script)
+                outcome = differential.minimize(*outcome, run_script)
             kinds.add(outcome[0].kind)
             differential.report(name, *outcome, "check-sessions")
-    failed = counts["scripts", "failed"] + differential.summarize("sessions", counts, REQUIRED, ROUND)
-    print(f"{counts['scripts', 'passed']} passed, {failed} failed")
+    shortfalls = differential.summarize(title, counts, source.required, source.round)
+    return counts["scripts", "passed"], counts["scripts", "failed"] + shortfalls
+
+
+def chosen_titles():
+    if replay := os.environ.get("REPLAY"):
+        return ["transparent" if "transparent" in os.path.basename(replay) else "sessions"]
+    return os.environ.get("TESTS", "").split() or list(SOURCES)
+
+
+def main():
+    databases.administer("postgres", "CREATE DATABASE heap")
+    passed, failed = map(sum, zip(*(run_source(title, SOURCES[title]) for title in chosen_titles())))
+    print(f"{passed} passed, {failed} failed")
     return 1 if failed else 0
 
 

@@ -316,9 +316,9 @@ class Runner:
             FROM lake.mirrors WHERE tiering_column IS NOT NULL""")
 
 
-def run_script(script, counts):
+def run_script(script, counts, runner_class=Runner):
     """Returns None, or a Failure and the lines up to the one that caused it."""
-    runner = Runner(counts)
+    runner = runner_class(counts)
     try:
         for number, line in enumerate(script, 1):
             try:

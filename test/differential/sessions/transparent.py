@@ -1,0 +1,134 @@
+"""Runs a script on the transparent table m, and compares each statement with the untiered twin.
+
+The lines are those of runner.py, with three more kinds:
+
+  read       returns rows of m and of the twin, which must be equal
+  lock       does the same with a locking clause
+  change     an UPDATE, DELETE or MERGE, whose triggers report the rows; see transparent.sql
+
+Each may fail with 40001.  The last two may also be refused because of a cold row, unless their
+condition, which follows in a comment, excludes all of those.
+"""
+import json
+from collections import Counter
+
+import twins
+from . import refusals
+from .databases import HERE, require
+from .runner import Runner
+from .scheduler import CANCELED
+from .transparent_scripts import ALL_ROWS, FOREIGN, RECENT
+
+COMPARED = ("read", "lock", "change")
+
+
+def rows_by_table(rows):
+    """Splits the result of with_twin() into two lists of dictionaries."""
+    return ([json.loads(row) for table, row in rows if table == name] for name in ("m", "twin"))
+
+
+def check_read(rows):
+    ours, theirs = rows_by_table(rows)
+    # The twin lacks the column that scripts add.
+    if any(row.pop("c0", 3) != 3 for row in ours):
+        raise twins.Failure("a row lacks the default of a new column", "")
+    ours, theirs = (Counter(json.dumps(row) for row in table) for table in (ours, theirs))
+    for problem, found in ("a query has lost rows", theirs - ours), ("a query has extra rows", ours - theirs):
+        if found:
+            raise twins.Failure(problem, "\n".join(sorted(found)[:4]))
+
+
+def reported(session, label):
+    prefix = f"NOTICE:  {label} "
+    return [json.loads(notice.removeprefix(prefix)) for notice in session.connection.notices if notice.startswith(prefix)]
+
+
+def may_reach_cold_rows(statement):
+    condition = statement.sql.split(" -- ")[1]
+    return condition != RECENT and (statement.session, condition) != ("tenant", FOREIGN)
+
+
+class TransparentRunner(Runner):
+    def __init__(self, counts):
+        super().__init__(counts)
+        self.is_complete = True     # false while m is tiered without being transparent
+        self.pending = {}           # session -> the value of that once it commits
+
+    def create(self, sql):
+        require(self.scheduler.monitor, sql)
+        require(self.scheduler.monitor, (HERE / "transparent.sql").read_text("utf-8"))
+
+    def check(self):
+        connection = self.scheduler.monitor
+        require(connection, "SELECT lake.set_tiering('m', 'at', transparent => true)")
+        check_read(require(connection, ALL_ROWS))
+        require(connection, "CALL lake.refresh_mirrors()")
+        check_read(require(connection, ALL_ROWS))
+
+    def is_applicable(self, session, kind, sql):
+        # After another statement, DDL would upgrade a lock, and could deadlock on any table.
+        if kind == "migrate":
+            return self.blocks[session.name].start is None
+        return super().is_applicable(session, kind, sql)
+
+    def check_wait(self, session, lock, blockers):
+        statement = self.statements[session.name]
+        statement.waits.add(lock)
+        if statement.kind != "migrate":
+            return
+        for blocker in blockers:
+            (is_cycle,), = require(self.scheduler.monitor, f"SELECT {session.pid} = ANY (pg_blocking_pids({blocker.pid}))")
+            # A refresh gives up after a timeout.
+            if is_cycle == "t" and not blocker.is_procedure():
+                raise twins.Failure("deadlock with DDL", f"{statement.sql}\n{blocker.sql}")
+
+    def end_transaction(self, session, is_committed):
+        super().end_transaction(session, is_committed)
+        is_complete = self.pending.pop(session.name, self.is_complete)
+        if is_committed:
+            self.is_complete = is_complete
+
+    def check_success(self, block, statement, result):
+        if "transparent =>" in statement.sql or "stop_tiering" in statement.sql:
+            self.pending[statement.session] = "transparent => false" not in statement.sql
+        if statement.kind not in COMPARED:
+            self.counts["succeeded", "stop_tiering" if "stop_tiering" in statement.sql else statement.kind] += 1
+        elif self.is_complete:
+            self.compare(statement, result)
+            self.counts[f"compared {statement.kind}", block.level] += 1
+            self.counts["compared as", statement.session] += 1
+            self.counts.update(("compared after waiting", lock) for lock in statement.waits)
+
+    def compare(self, statement, result):
+        if statement.kind == "read":
+            check_read(result.rows)
+        elif statement.kind == "lock":
+            ours, theirs = rows_by_table(result.rows)
+            self.check_affected(statement, [row["id"] for row in ours], {row["id"]: row["v"] for row in theirs})
+        else:
+            session = self.scheduler.sessions[statement.session]
+            expected = {int(key): version for key, version in reported(session, "expected")[0].items()}
+            self.check_affected(statement, reported(session, "affected"), expected)
+
+    def check_affected(self, statement, affected, expected):
+        """affected is a list of ids, and expected maps ids to the versions that the statement saw."""
+        if extra := Counter(affected) - Counter(expected.keys()):
+            raise twins.Failure("a statement has affected extra rows", f"{statement.sql}\n{list(extra)}")
+        for key in expected.keys() - set(affected):
+            # READ COMMITTED skips a row that no longer qualifies after the application has changed it.
+            is_superseded = statement.snapshot is None and require(
+                self.scheduler.monitor, f"SELECT id FROM m_twin WHERE (sign, id, v) = (-1, {key}, {expected[key]})")
+            if not is_superseded:
+                raise twins.Failure("a statement has missed a row", f"{statement.sql}\nid {key}")
+        self.counts["rows", "affected"] += len(affected)
+
+    def check_error(self, block, statement, result):
+        self.counts[f"errors of {statement.kind or 'COMMIT'}", result.state] += 1
+        if result.state in (CANCELED, twins.SERIALIZATION_FAILURE) or refusals.is_expected(statement.kind, result):
+            return
+        # Only the mirror of a transparent table passes over hot rows.
+        if "still in its source" in result.message and not self.is_complete:
+            return
+        is_refused = result.state == "55000" and "cannot change or lock a cold row" in result.message
+        if not (is_refused and statement.kind in ("lock", "change") and may_reach_cold_rows(statement)):
+            raise refusals.unexpected(result, statement.sql)
