@@ -1,0 +1,217 @@
+# Transparent tables in dumps, on a standby, in publications and in parallel plans.  Whatever copies
+# the table must get only its hot rows, and queries on the copy must return the cold ones too.
+use strict;
+use warnings;
+use Lake;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $dir = PostgreSQL::Test::Utils::tempdir();
+my $node = lake_node('transparent', "shared_preload_libraries = 'lakefdw'", 'lakefdw.maintenance_max_workers = 0',
+	'wal_level = logical', 'max_wal_senders = 10', 'wal_keep_size = 1GB', "timezone = 'UTC'");
+
+# A dump loads the schema "app" before the catalog in "lake", and "shop" after it.
+my @TABLES = map { ("$_.plain", "$_.parts") } qw(app shop);
+my $IDS = "string_agg(id::text, ' ' ORDER BY id)";
+my ($HOT, $ALL) = ('3 4 5', '1 2 3 4 5');
+my $REFRESH = 'CALL lake.refresh_mirrors();';
+my $CLAIM = 'SELECT FROM lake.claim_catalog();';
+
+# The helpers use this node and database.
+my ($server, $database) = ($node, 'original');
+
+sub sql { return $server->safe_psql($database, "SET client_min_messages = error; $_[0]"); }
+sub messages { return ($server->psql($database, "\\set VERBOSITY verbose\n$_[0]", on_error_stop => 0))[2]; }
+
+# Repeats a command with each table in place of "%".
+sub for_all { return join '', map { ($_[0] =~ s/%/$_/gr) . ';' } @TABLES; }
+
+sub all_return
+{
+	my ($query, $expected, $name) = @_;
+	my (undef, $found, $errors) = $server->psql($database, for_all($query), on_error_stop => 0);
+
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	return is($found . $errors, join("\n", ($expected) x @TABLES), $name);
+}
+
+sub is_transparent
+{
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	return all_return("SELECT $IDS, (SELECT transparent FROM lake.mirrors WHERE source = '%'::regclass) FROM %",
+		"$ALL|t", @_);
+}
+
+sub new_database
+{
+	$database = 'copy';
+	return $node->safe_psql('postgres', "SET client_min_messages = error;
+		DROP DATABASE IF EXISTS copy; CREATE DATABASE copy @_");
+}
+
+# Returns a program's errors and warnings.
+sub complaints
+{
+	my (undef, $log) = run_command([@_]);
+
+	return join "\n", grep { /ERROR:|WARNING:|error:/ } split /\n/, $log;
+}
+
+sub dump_to { return complaints('pg_dump', '--no-sync', '-d', $node->connstr('original'), '-f', "$dir/" . shift, @_); }
+sub restore { return complaints('pg_restore', '-d', $node->connstr('copy'), "$dir/" . shift, @_); }
+
+sub create_tables
+{
+	return join '', map { "CREATE SCHEMA $_; SET search_path = $_;
+		CREATE TABLE plain (id int PRIMARY KEY, at date, note text);
+		CREATE TABLE parts (LIKE plain, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+		CREATE TABLE parts_2000 PARTITION OF parts FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+		CREATE TABLE parts_rest PARTITION OF parts DEFAULT;" } qw(app shop);
+}
+
+# Rows 1 and 2 are cold, and 3 is hot.  The hot row 4 and the late row 5 are still queued.
+$node->safe_psql('postgres', 'CREATE DATABASE original; CREATE ROLE dumper LOGIN IN ROLE pg_read_all_data');
+sql("CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/lake');"
+	  . create_tables() . for_all("
+	INSERT INTO % VALUES (1, '2000-01-01', 'cold-note'), (2, '2000-06-01', 'cold-note'), (3, '2999-01-01', 'hot-note');
+	CREATE POLICY everything ON % USING (true);
+	ALTER TABLE % ENABLE ROW LEVEL SECURITY;
+	SELECT lake.mirror('%', 'lake'), lake.set_tiering('%', 'at', '90 days', transparent => true)") . $REFRESH . for_all("
+	INSERT INTO % VALUES (4, '2999-01-01', 'hot-note'), (5, '2000-02-01', 'hot-note');
+	CREATE MATERIALIZED VIEW %_ids AS SELECT $IDS FROM %"));
+is_transparent('the tables are transparent');
+is(sql("SELECT $IDS, to_regclass('app.parts_2000') FROM ONLY app.plain"), "$HOT|", 'and their cold rows have left');
+
+# ---- a dump has only the hot rows ----
+
+# Under row-level security, COPY runs a query.
+my @AS_DUMPER = ('--enable-row-security', '--username=dumper');
+foreach my $options ([], ['--inserts'], ['--load-via-partition-root'], [ '--load-via-partition-root', '--inserts' ],
+	['--data-only'], [@AS_DUMPER], [ @AS_DUMPER, '--inserts' ], ['-Fc'], [ '-Fd', '-j2' ])
+{
+	my $name = join '', 'dump', @$options;
+	my $errors = dump_to($name, @$options);
+	my ($text) = $name =~ /-F/ ? run_command([ 'pg_restore', '-f', '-', "$dir/$name" ]) : slurp("$dir/$name");
+
+	is($errors . join(' ', $text =~ /(hot|cold)-note/g), join(' ', ('hot') x (3 * @TABLES)), "pg_dump @$options");
+}
+
+# ---- a restored table is transparent ----
+
+sub check_restored
+{
+	my ($name, $errors) = @_;
+
+	is($errors, '', "$name: the restore has no errors");
+	all_return('TABLE %_ids', $ALL, "$name: a materialized view has the cold rows");
+	is_transparent("$name: transparent before the claim");
+	is(scalar(() = messages(for_all('DELETE FROM % WHERE id = 1')) =~ /55000: cannot change or lock a cold row/g),
+		scalar @TABLES, "$name: a change of a cold row fails");
+	sql($CLAIM);
+	return is_transparent("$name: transparent after the claim");
+}
+
+foreach my $name ('dump', 'dump--load-via-partition-root--inserts')
+{
+	new_database();
+	check_restored("psql $name", complaints('psql', '-X', '-d', $node->connstr('copy'), '-f', "$dir/$name"));
+}
+foreach my $arguments ([ 'dump-Fc', '--single-transaction' ], [ 'dump-Fc', '-j4' ], [ 'dump-Fd-j2', '-j2' ])
+{
+	new_database();
+	check_restored("pg_restore @$arguments", restore(@$arguments));
+}
+
+new_database('TEMPLATE original');
+unlike(messages(for_all('DROP TABLE % CASCADE')), qr/ERROR/, 'a copy of the database can drop the tables');
+
+new_database();
+is(restore('dump-Fc', '--schema-only'), '', 'a schema-only restore has no errors');
+all_return("INSERT INTO % VALUES (6, '2000-01-01'), (7, '2999-01-01'); SELECT $IDS FROM %", '6 7',
+	'its tables have none of the original rows');
+
+# ---- a standby ----
+
+$node->backup('base');
+my $standby = PostgreSQL::Test::Cluster->new('standby');
+$standby->init_from_backup($node, 'base', has_streaming => 1);
+$standby->start;
+($server, $database) = ($standby, 'original');
+is_transparent('a standby returns the cold rows');
+
+# One session there prepares a query, and then sees the primary change the choice twice.
+sub on_primary
+{
+	my $primary = $node->connstr('original');
+
+	return qq{\\! psql -Xq -o /dev/null "$primary" -c "$_[0]"
+		\\set lsn `psql -XAt "$primary" -c "SELECT pg_current_wal_flush_lsn()"`
+		SELECT format('DO \$\$BEGIN WHILE pg_last_wal_replay_lsn() < %L LOOP PERFORM pg_sleep(0.01); END LOOP; END\$\$',
+			:'lsn') \\gexec
+	};
+}
+is(sql("PREPARE ids AS SELECT $IDS FROM app.plain; EXECUTE ids;\n" . join '',
+		map { on_primary("SELECT lake.set_tiering('app.plain', transparent => $_)") . "EXECUTE ids;\n" } qw(false true)),
+	"$ALL\n$HOT\n$ALL", 'its cached plans follow the choice');
+
+# ---- a subscription gets only the hot rows ----
+
+# The subscriber needs another cluster.
+$standby->promote;
+$standby->safe_psql('postgres', 'CREATE DATABASE subscriber');
+$database = 'subscriber';
+sql(create_tables() . 'DROP TABLE app.parts_2000, shop.parts_2000');
+$node->safe_psql('original', "CREATE PUBLICATION whole FOR TABLE app.plain, app.parts;
+	CREATE PUBLICATION filtered FOR TABLE shop.plain WHERE (id > 0), shop.parts WHERE (id > 0)
+		WITH (publish_via_partition_root);
+	CREATE PUBLICATION by_root FOR TABLE app.plain, app.parts WITH (publish_via_partition_root)");
+foreach my $publications ('whole, filtered', 'by_root, filtered')
+{
+	sql(for_all('TRUNCATE %') . 'CREATE SUBSCRIPTION s CONNECTION $$' . $node->connstr('original') . "\$\$
+		PUBLICATION $publications");
+	$standby->poll_query_until('subscriber', "SELECT bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel")
+	  or die 'timed out waiting for the copy';
+	all_return("SELECT $IDS FROM %", $HOT, "a subscription to $publications copies the hot rows");
+	sql('DROP SUBSCRIPTION s');
+}
+$standby->stop;
+($server, $database) = ($node, 'original');
+sql('DROP PUBLICATION whole, filtered, by_root');
+
+# ---- a detached mirror ----
+
+new_database('TEMPLATE original');
+sql($CLAIM . $REFRESH . for_all('DROP MATERIALIZED VIEW %_ids'));
+my ($sources) = run_command([ 'pg_dump', '--clean', '-d', $node->connstr('copy'), '-T', '*.*_lake',
+	map { ('-t', "$_*") } @TABLES ]);
+like(messages($sources), qr/WARNING: .* of mirror "plain_lake" is no longer transparent/,
+	'restoring only the sources detaches their mirrors, with a warning');
+all_return("SELECT $IDS FROM %", '3 4', 'they are then plain tables');
+sql(for_all("SELECT lake.attach_mirror('%', mirror, 'at', tiering_boundary) FROM lake.mirrors
+	WHERE mirror = '%_lake'::regclass"));
+is_transparent('lake.attach_mirror() makes them transparent again');
+
+# ---- parallel workers read both tiers ----
+
+sql("CREATE TABLE big (id int PRIMARY KEY, at date);
+	INSERT INTO big SELECT i, date '2000-01-01' + i % 100 FROM generate_series(1, 20000) i;
+	INSERT INTO big SELECT i, '2999-01-01' FROM generate_series(20001, 30000) i;
+	SELECT lake.mirror('big', 'lake'), lake.set_tiering('big', 'at', '90 days', transparent => true);
+	CALL lake.refresh_mirrors('big');
+	INSERT INTO big VALUES (30001, '2000-01-01');
+	ANALYZE big, big_lake");
+my $PARALLEL = 'SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
+	SET parallel_leader_participation = off;';
+my $total = 'SELECT count(*), sum(id) FROM big';
+foreach my $vectorized (qw(on off))
+{
+	my $settings = "$PARALLEL SET lakefdw.enable_vectorized = $vectorized;";
+
+	like(sql("$settings EXPLAIN ANALYZE $total"), qr/Workers Launched: [1-9](?=.* on big )(?=.* on big_lake )/s,
+		"vectorized $vectorized: workers scan the source and the mirror");
+	is(sql($settings . $total), '30001|' . 30001 * 30002 / 2, '... and return each row once');
+}
+
+$node->stop;
+done_testing();
