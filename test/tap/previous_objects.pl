@@ -65,6 +65,31 @@ foreach my $case ([ 'new', '' ], [ 'old', $create ])
 }
 sql('postgres', "DROP DATABASE $_ WITH (FORCE)") foreach qw(kept updated into_new into_old);
 
+# ---- the update adds an argument to lake.set_tiering() ----
+
+mkdir "$temp/choice";
+sql('postgres', 'CREATE DATABASE choice');
+sql('choice', "$create
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/choice');
+	CREATE TABLE t (id int PRIMARY KEY, at date);
+	INSERT INTO t VALUES (1, '2000-01-01'), (2, '2999-01-01');
+	CREATE VIEW total AS SELECT sum(id) FROM t;
+	SELECT lake.mirror('t');
+	CREATE FUNCTION stored_call() RETURNS bigint RETURN (lake.set_tiering('t', 'at', '2 days')).rows_to_move;
+	REVOKE EXECUTE ON FUNCTION lake.set_tiering FROM PUBLIC;
+	GRANT EXECUTE ON FUNCTION lake.set_tiering TO keeper WITH GRANT OPTION");
+my $privileges = "SELECT proacl FROM pg_proc WHERE oid = 'lake.set_tiering'::regproc";
+my $granted = sql('choice', $privileges);
+like(messages('choice', "SELECT lake.set_tiering('t', 'at', '1 day'); CALL lake.refresh_mirrors()"),
+	qr/WARNING: .* would hide its old rows.*view total.*ALTER EXTENSION lakefdw UPDATE/s,
+	'the old objects cannot make a table transparent, so a view gets only a warning');
+is(sql('choice', 'TABLE total'), 2, '... and loses the cold rows');
+is(sql('choice', "ALTER EXTENSION lakefdw UPDATE; $privileges"), $granted, 'the update keeps the privileges');
+is(sql('choice', 'SELECT stored_call(); TABLE total'), "0\n2", '... stored calls, and the meaning of the table');
+is(sql('choice', "SELECT FROM lake.set_tiering('t', transparent => true); TABLE total"), 3,
+	'... which can then become transparent');
+sql('postgres', 'DROP DATABASE choice WITH (FORCE)');
+
 # ---- history, and the workers ----
 
 mkdir "$temp/live";
