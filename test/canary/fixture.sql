@@ -86,6 +86,10 @@ CREATE TABLE keyless (:columns);
 CREATE TABLE secured (:columns, PRIMARY KEY (id));
 CREATE POLICY p ON secured USING (hit('policy') = 0);
 ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+-- This table is transparent, so its policy and its key also apply to rows of the lake.
+CREATE TABLE spanning (:columns, PRIMARY KEY (d, e, r, id));
+CREATE POLICY p ON spanning USING (id > hit('policy') AND o <= 'b');
+ALTER TABLE spanning ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
 CREATE TABLE typed (:columns, PRIMARY KEY (d, e, r, id), UNIQUE (o, a, p, id));
 -- A mirror cannot use this key, because its readers would run the functions of the operator class.
@@ -158,14 +162,15 @@ BEGIN
 END $$;
 CREATE FUNCTION as_author(command text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql
   AS 'BEGIN EXECUTE command; END';
-CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored');
+CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored',
+  'spanning');
 SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part', 'lake_enums')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);
 INSERT INTO shared VALUES (1, '2000-01-01');
 
 SELECT format(CASE WHEN :lake THEN $$SELECT lake.mirror(%L, 'lake')$$
               ELSE 'CREATE VIEW %1$s_lake AS TABLE %1$s' END, name)
-FROM unnest('{plain, keyless, secured, typed, graded, parted, tiered, shared}'::text[]) name \gexec
+FROM unnest('{plain, keyless, secured, typed, graded, parted, tiered, shared, spanning}'::text[]) name \gexec
 
 SELECT format($$CREATE TRIGGER on_row BEFORE INSERT OR UPDATE OR DELETE ON %1$s
     FOR EACH ROW EXECUTE FUNCTION on_row();
@@ -195,7 +200,7 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   INSERT INTO row_user VALUES (1);
 
   SELECT lake.set_tiering('tiered', 'at'), lake.set_tiering('shared', 'at'),
-    lake.set_tiering('typed', 'at', '1 year'),
+    lake.set_tiering('typed', 'at', '1 year'), lake.set_tiering('spanning', 'at', '1 year', transparent => true),
     lake.mirror('late', 'lake'), lake.set_tiering('late', 'at', '1 year');
   CALL lake.refresh_mirrors();
   SELECT lake.create_branch(rel, 'b'), lake.create_tag(rel, 't'),

@@ -19,7 +19,7 @@ MAINTAINER = ("maintainer", f"{SUPERUSER} as maintainer")
 SAME = "{sql}"
 # Unlike the mirrors, the views that stand for them would block DDL.
 DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
-      "shared_lake; {sql}"
+      "shared_lake, spanning_lake; {sql}"
 READ = "TABLE {t}"
 WRITE = "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
 
@@ -384,7 +384,30 @@ CLONES = each("origin.changed supplied lake_part typed_lake like_lake", [
     "ALTER SCHEMA trial RENAME TO n; DROP SCHEMA origin, n CASCADE",
 ])
 
-ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES
+# The planner loads the CHECK constraints of each table in a UNION ALL.
+AS_UNION = "{sql}; TABLE {t} UNION ALL TABLE {t}"
+
+# Rows with the grade "b" are hot.  The DELETE without a condition finds a cold one.
+TRANSPARENT = each("spanning", [
+    "TABLE {t}",
+    "SELECT to_jsonb(s) FROM {t} s JOIN typed USING (d, e)",
+    PARALLEL + "SELECT count(*) FROM {t}",
+    as_author("CREATE VIEW n AS TABLE {t}") + "; TABLE n",
+    as_author("SELECT FROM {t} WHERE o = 'b' FOR UPDATE"),
+    "CALL add_rows('{t}'); UPDATE {t} SET v = 1 WHERE o = 'b'; DELETE FROM {t} WHERE at = current_date",
+    "SELECT FROM {t} ORDER BY o DESC LIMIT 1 FOR UPDATE",
+    "MERGE INTO {t} t USING (SELECT) s ON t.o = 'b' WHEN MATCHED THEN UPDATE SET v = 1",
+    "DO $$BEGIN DELETE FROM {t}; EXCEPTION WHEN object_not_in_prerequisite_state THEN END$$",
+], AS_UNION, EVERYONE) + each("spanning", [
+    "ALTER TABLE {t} ADD n dom",
+    "ALTER TABLE {t} OWNER TO heir",
+    "DROP TABLE {t} CASCADE",
+], DDL) + each("spanning", calls(
+    "set_tiering('{t}', transparent => false)",
+    "stop_tiering('{t}')",
+)) + each("typed", calls("set_tiering('{t}', transparent => true)"))
+
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT
 
 # These must use parallel workers, as each of their roles.
 WITH_WORKERS = once([
