@@ -20,6 +20,8 @@ from .scheduler import CANCELED
 from .transparent_scripts import ALL_ROWS, FOREIGN, RECENT
 
 COMPARED = ("read", "lock", "change")
+# part of a command -> the kind of tiering that it leaves
+TIERING = {"transparent => true": "transparent", "transparent => false": "opaque", "stop_tiering": "none"}
 
 
 def rows_by_table(rows):
@@ -51,8 +53,8 @@ def may_reach_cold_rows(statement):
 class TransparentRunner(Runner):
     def __init__(self, counts):
         super().__init__(counts)
-        self.is_complete = True     # false while m is tiered without being transparent
-        self.pending = {}           # session -> the value of that once it commits
+        self.tiering = "none"       # a value of TIERING
+        self.pending = {}           # session -> that value once it commits
 
     def create(self, sql):
         require(self.scheduler.monitor, sql)
@@ -74,7 +76,8 @@ class TransparentRunner(Runner):
     def check_wait(self, session, lock, blockers):
         statement = self.statements[session.name]
         statement.waits.add(lock)
-        if statement.kind != "migrate":
+        # On other tables, DDL locks the mirror first, and a transaction may have locked the source.
+        if statement.kind != "migrate" or self.tiering != "transparent":
             return
         for blocker in blockers:
             (is_cycle,), = require(self.scheduler.monitor, f"SELECT {session.pid} = ANY (pg_blocking_pids({blocker.pid}))")
@@ -84,16 +87,15 @@ class TransparentRunner(Runner):
 
     def end_transaction(self, session, is_committed):
         super().end_transaction(session, is_committed)
-        is_complete = self.pending.pop(session.name, self.is_complete)
+        tiering = self.pending.pop(session.name, self.tiering)
         if is_committed:
-            self.is_complete = is_complete
+            self.tiering = tiering
 
     def check_success(self, block, statement, result):
-        if "transparent =>" in statement.sql or "stop_tiering" in statement.sql:
-            self.pending[statement.session] = "transparent => false" not in statement.sql
+        self.pending |= {statement.session: kind for text, kind in TIERING.items() if text in statement.sql}
         if statement.kind not in COMPARED:
             self.counts["succeeded", "stop_tiering" if "stop_tiering" in statement.sql else statement.kind] += 1
-        elif self.is_complete:
+        elif self.tiering != "opaque":
             self.compare(statement, result)
             self.counts[f"compared {statement.kind}", block.level] += 1
             self.counts["compared as", statement.session] += 1
@@ -127,7 +129,7 @@ class TransparentRunner(Runner):
         if result.state in (CANCELED, twins.SERIALIZATION_FAILURE) or refusals.is_expected(statement.kind, result):
             return
         # Only the mirror of a transparent table passes over hot rows.
-        if "still in its source" in result.message and not self.is_complete:
+        if "still in its source" in result.message and self.tiering != "transparent":
             return
         is_refused = result.state == "55000" and "cannot change or lock a cold row" in result.message
         if not (is_refused and statement.kind in ("lock", "change") and may_reach_cold_rows(statement)):
