@@ -203,7 +203,9 @@ sql("CREATE TABLE big (id int PRIMARY KEY, at date);
 	ANALYZE big, big_lake");
 my $PARALLEL = 'SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
 	SET parallel_leader_participation = off;';
-my $total = 'SELECT count(*), sum(id) FROM big';
+
+# Without a condition, an aggregate would read only the mirror.
+my $total = 'SELECT count(*), sum(id) FROM big WHERE id > 0';
 foreach my $vectorized (qw(on off))
 {
 	my $settings = "$PARALLEL SET lakefdw.enable_vectorized = $vectorized;";
