@@ -385,7 +385,7 @@ CLONES = each("origin.changed supplied lake_part typed_lake like_lake", [
 ])
 
 # The planner loads the CHECK constraints of each table in a UNION ALL.
-AS_UNION = "{sql}; TABLE {t} UNION ALL TABLE {t}"
+AS_UNION = "{sql}; SELECT FROM (TABLE {t} UNION ALL TABLE {t}) u WHERE id > 0"
 
 # Rows with the grade "b" are hot.  The DELETE without a condition finds a cold one.
 TRANSPARENT = each("spanning", [
