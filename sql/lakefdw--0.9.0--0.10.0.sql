@@ -61,7 +61,11 @@ $$;
 
 -- ---- transparent tiering ----
 
-ALTER TABLE lake_private.mirrors ADD transparent boolean NOT NULL DEFAULT false;
+-- Adding the column with its default would fail if any view had a column of the table's row type.
+ALTER TABLE lake_private.mirrors ADD transparent boolean;
+UPDATE lake_private.mirrors SET transparent = false;
+ALTER TABLE lake_private.mirrors
+  ALTER transparent SET DEFAULT false, ALTER transparent SET NOT NULL;
 
 CREATE OR REPLACE VIEW lake.mirrors AS
   SELECT * FROM lake_private.lakefdw_mirror_list() l LEFT JOIN LATERAL
