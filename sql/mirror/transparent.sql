@@ -74,13 +74,16 @@ CREATE OR REPLACE FUNCTION inlined(low int = 0) RETURNS SETOF parted STABLE LANG
 EXECUTE from_function;
 CREATE FUNCTION fenced() RETURNS SETOF parted STABLE LANGUAGE sql AS 'SELECT * FROM parted OFFSET 0';
 SELECT try($$UPDATE tenants t SET name = 'x' FROM fenced() f WHERE f.id = t.id + 39 RETURNING (f).id, pg_typeof(f)$$);
+CREATE FUNCTION from_id(low int) RETURNS SETOF parted STABLE LANGUAGE sql AS 'SELECT * FROM parted WHERE id >= low';
 CREATE FUNCTION depth(n int) RETURNS SETOF int STABLE LANGUAGE sql
   AS 'SELECT CASE WHEN n > 0 THEN (SELECT x FROM depth(n - 1) x) ELSE 0 END';
 CREATE FUNCTION reading_depth(n int) RETURNS SETOF int STABLE LANGUAGE sql
   AS 'SELECT CASE WHEN n > 0 THEN (SELECT x FROM reading_depth(n - 1) x) ELSE (SELECT max(id) FROM parted) END';
 SELECT try('SELECT * FROM depth(3)'), try('SELECT * FROM reading_depth(3)');
-ALTER FUNCTION reading_depth STRICT;
-SELECT * FROM reading_depth(3);
+-- The planner could inline the inner call once it has simplified the argument.
+CREATE FUNCTION from_first(low int) RETURNS SETOF parted STABLE LANGUAGE sql
+  AS 'SELECT * FROM from_id(coalesce(low, (SELECT min(id) FROM tenants)))';
+SELECT count(*) FROM (VALUES (1)) v (low), from_first(low);
 -- Imitating the check of a foreign key does not change what a view sees.
 SELECT fk."sum" FROM total fk /* pk ON ( pk." */;
 BEGIN;

@@ -55,7 +55,7 @@ SELECT try($$DELETE FROM parted WHERE at = current_date - 98 RETURNING id$$),
   try(format($$SELECT FROM (SELECT FROM parted WHERE at = %L FOR UPDATE) s$$, current_date - 98));
 
 -- These reach a cold row only after other rows.
-SELECT try('SELECT id FROM events WHERE id >= 20 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED'),
+SELECT try($$DELETE FROM events WHERE ctid >= '(0,1)' AND id > 19 RETURNING id$$),
   try('SELECT id FROM (SELECT * FROM parted ORDER BY id OFFSET 20) s FOR UPDATE'),
   try($$WITH RECURSIVE r (id) AS (SELECT 19 UNION ALL SELECT id FROM
     (SELECT e.id FROM r JOIN events e ON e.id = r.id + 1 FOR UPDATE OF e) s) TABLE r$$);

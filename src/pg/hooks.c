@@ -51,8 +51,8 @@
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
+#include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/whole_table.h"
-#include "pg/mirror/transparent/write_check.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
@@ -158,6 +158,12 @@ plan_once(COMPAT_PLANNER_PARAMETERS)
 	return write_path_plan(next_planner, COMPAT_PLANNER_ARGUMENTS);
 }
 
+static PlannedStmt *
+plan_rewritten(COMPAT_PLANNER_PARAMETERS)
+{
+	return not_null_plan(plan_once, COMPAT_PLANNER_ARGUMENTS);
+}
+
 /*
  * A declared cursor may be scrolled, or be asked for the position of its scan.  An internal query
  * must not be planned while it runs, since it then has another identity.
@@ -187,8 +193,7 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 	 * joins.
 	 */
 	prefetches = !expansion.has_checks && query_rewrite(query, may_prefetch(text, options));
-	plan = not_null_plan(plan_once, COMPAT_PLANNER_ARGUMENTS);
-	expansion_finish(&expansion, plan);
+	plan = expansion_plan(&expansion, plan_rewritten, COMPAT_PLANNER_ARGUMENTS);
 	if (prefetches)
 		prefetch_insert(plan);
 	export_path_finish(query, plan);
@@ -372,6 +377,7 @@ lake_executor_start(QueryDesc *query, int eflags)
 	{
 		cold_columns_start_query(query);
 		transparency_check_snapshot(query);
+		write_checks_prepare(query);
 	}
 	pending_scan_disable_workers(query, false);
 	/* The planner hook would miss the statement that loads the library. */
@@ -407,6 +413,7 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 	if (ScanDirectionIsBackward(direction))
 		scroll_cursor_reverse(query);
 	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
+	write_checks_repeat(query);
 	error_context_stack = watch.previous;
 	if (is_pushed)
 		PopActiveSnapshot();
@@ -419,6 +426,8 @@ lake_executor_finish(QueryDesc *query)
 	uint64		batches_before = late_rows_batches;
 
 	next_executor_finish(query);
+	if (query->plannedstmt->hasModifyingCTE)
+		write_checks_repeat(query);
 	late_rows_check(batches_before);
 	if (is_pushed)
 		PopActiveSnapshot();
@@ -540,7 +549,8 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 static bool
 lake_needs_fmgr(Oid function)
 {
-	return identity_must_watch(function) || (next_needs_fmgr != NULL && next_needs_fmgr(function));
+	return identity_must_watch(function) || expansion_forbids_inlining(function) ||
+		(next_needs_fmgr != NULL && next_needs_fmgr(function));
 }
 
 static void

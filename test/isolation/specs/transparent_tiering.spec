@@ -11,6 +11,8 @@ setup
 	CREATE TABLE new PARTITION OF p FOR VALUES FROM ('2001-01-01') TO (MAXVALUE);
 	INSERT INTO t VALUES (1, '2000-01-01', 0), (2, '2999-01-01', 0);
 	INSERT INTO p TABLE t;
+	CREATE TABLE totals (id int PRIMARY KEY, n int);
+	INSERT INTO totals VALUES (1, 0), (2, 0);
 	SELECT FROM unnest(ARRAY['t', 'p']::regclass[]) r, lake.mirror(r, 'lake');
 }
 setup { CALL lake.refresh_mirrors(); }
@@ -18,7 +20,7 @@ setup { SELECT FROM unnest(ARRAY['t', 'p']::regclass[]) r, lake.set_tiering(r, '
 
 teardown
 {
-	DROP TABLE t, p, t_lake, p_lake;
+	DROP TABLE t, p, totals, t_lake, p_lake;
 	DROP SERVER lake CASCADE;
 	DROP EXTENSION lakefdw;
 }
@@ -47,10 +49,22 @@ step delete			{ DELETE FROM t WHERE id = 1; }
 step merge			{ MERGE INTO t USING (VALUES (1)) s (id) ON t.id = s.id WHEN MATCHED THEN UPDATE SET n = 1; }
 step lock			{ SELECT id FROM t WHERE id = 1 FOR SHARE; }
 step update_p		{ UPDATE p SET n = 1 WHERE id = 1; }
+step change_total	{ UPDATE totals SET n = 1 WHERE id = 1; }
+step change_newest	{ UPDATE t SET n = 1 WHERE id = 2; }
 step commit			{ COMMIT; }
 
 session other
 step other_begin	{ BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT id FROM t WHERE id = 1; }
+step add_to_totals
+{
+	SET LOCAL enable_hashjoin = off;
+	SET LOCAL enable_mergejoin = off;
+	SET LOCAL enable_material = off;
+	SET LOCAL enable_seqscan = off;
+	WITH u AS (UPDATE totals s SET n = s.n + 10 FROM t WHERE t.id = s.id RETURNING s.*) TABLE u ORDER BY id;
+}
+step lock_newest	{ SELECT id FROM t WHERE n = 0 ORDER BY at DESC LIMIT 1 FOR UPDATE; }
+step skip_newest	{ SELECT id FROM t WHERE n = 0 ORDER BY at DESC LIMIT 1 FOR UPDATE SKIP LOCKED; }
 step other_commit	{ COMMIT; }
 step queue_locks	{ SELECT count(*) FROM pg_locks WHERE mode = 'SIReadLock' AND relation::regclass::text ~ 'queue'; }
 
@@ -60,6 +74,12 @@ permutation hold pause delete move_t release read_t
 permutation hold pause merge move_t release read_t
 permutation hold pause lock move_t release read_t
 permutation snapshot move_t read_t update commit
+
+# A concurrent update of another table's row does not lose that row from a join.
+permutation move_t begin change_total add_to_totals commit
+
+# A locking clause that passes over a row could have reached a cold one.
+permutation move_t lock_newest skip_newest begin change_newest skip_newest lock_newest commit
 
 # A snapshot from before a partition was dropped fails, even if it would not read the lake.
 permutation snapshot move_p read_p commit read_p

@@ -3,7 +3,8 @@
  *
  * Views, rules and policies have been expanded by then.  But the planner itself inlines SQL
  * functions in FROM, where no hook sees them.  So a function that reads a transparent table is
- * inlined here.
+ * inlined here.  The planner may inline no function that could not be, as it otherwise might once
+ * it has simplified the arguments.
  */
 #include "postgres.h"
 
@@ -14,12 +15,11 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "replication/walsender.h"
-#include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
-#include "pg/mirror/transparent/tier_union.h"
+#include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
@@ -29,9 +29,9 @@ typedef struct ExpandWalk
 {
 	Expansion	result;
 	ParamListInfo parameters;
+	bool		has_rechecks;	/* see query_rechecks_rows() */
 	List	   *outer;			/* the Querys around the current node */
 	List	   *functions;		/* the OIDs of those that are being inlined */
-	bool		has_recursion;	/* does the outermost of them call itself? */
 	int			tables;			/* transparent ones seen so far */
 } ExpandWalk;
 
@@ -63,11 +63,6 @@ expand_function(ExpandWalk *walk, Query *query, RangeTblEntry *rte)
 	Oid			function = sql_function_of(rte);
 	Query	   *body;
 
-	if (list_member_oid(walk->functions, function))
-	{
-		walk->has_recursion = true;
-		return;
-	}
 	if (walk->result.inlined == NULL)
 	{
 		walk->result.inlined = makeNode(PlannerGlobal);
@@ -75,21 +70,18 @@ expand_function(ExpandWalk *walk, Query *query, RangeTblEntry *rte)
 	}
 	root.glob = walk->result.inlined;
 	call.functions = (List *) eval_const_expressions(&root, (Node *) rte->functions);
-	body = compat_inline_function(&root, &call);
+	body = list_member_oid(walk->functions, function) ? NULL : compat_inline_function(&root, &call);
 	if (body == NULL)
+	{
+		walk->result.declined = lappend_oid(walk->result.declined, function);
 		return;
-	walk->has_recursion &= walk->functions != NIL;
+	}
+	walk->has_rechecks |= query_rechecks_rows(body);
 	walk->functions = lappend_oid(walk->functions, function);
 	expand_node((Node *) body, walk);
 	walk->functions = list_delete_last(walk->functions);
 	if (walk->tables == tables_before)
 		return;
-	if (walk->has_recursion)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("recursive SQL function \"%s\" cannot read a transparent table",
-					   get_func_name(function)),
-				errhint("Declare the function STRICT or VOLATILE, so that it is not inlined."));
 
 	/* The functions stay, since they give the type of the whole row. */
 	rte->rtekind = RTE_SUBQUERY;
@@ -116,10 +108,10 @@ expand_node(Node *node, void *arg)
 			expand_function(walk, query, rte);
 		own_tables += tier_union_mirror(rte) != NULL;
 	}
-	walk->outer = list_delete_last(walk->outer);
 	walk->tables += own_tables;
 	if (own_tables > 0)
-		replace_read_tables(query);
+		replace_read_tables(query, walk->has_rechecks ? TIER_RECHECKED_ROWS : TIER_ALL_ROWS);
+	walk->outer = list_delete_last(walk->outer);
 	if (walk->tables > 0)
 		walk->result.has_checks |= write_checks_add(query, walk->outer);
 	return false;
@@ -164,21 +156,55 @@ expand_transparent_tables(Query *statement, const char *text, ParamListInfo para
 			is_named_by_server(rte, text))
 			rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
 	}
+	walk.has_rechecks = query_rechecks_rows(statement);
 	expand_node((Node *) statement, &walk);
 	return walk.result;
 }
 
-void
-expansion_finish(const Expansion *expansion, PlannedStmt *plan)
+/* The functions that the statements which are being planned must not inline */
+static List *declined_functions = NIL;
+
+bool
+expansion_forbids_inlining(Oid function)
 {
+	return list_member_oid(declined_functions, function);
+}
+
+static PlannedStmt *
+plan_without_inlining(List *functions, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
+{
+	List	   *outer = declined_functions;
+	PlannedStmt *volatile plan;
+
+	PG_TRY();
+	{
+		declined_functions = functions;
+		plan = planner(COMPAT_PLANNER_ARGUMENTS);
+	}
+	PG_FINALLY();
+	{
+		declined_functions = outer;
+	}
+	PG_END_TRY();
+	return plan;
+}
+
+PlannedStmt *
+expansion_plan(const Expansion *expansion, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
+{
+	PlannedStmt *plan = expansion->declined == NIL ? planner(COMPAT_PLANNER_ARGUMENTS) :
+		plan_without_inlining(expansion->declined, planner, COMPAT_PLANNER_ARGUMENTS);
+
 	/*
 	 * Do not keep the plan if the planner has waited for a table to become
 	 * transparent.
 	 */
 	if (expansion->is_skipped && transparency_is_in_use())
 		plan->transientPlan = true;
-	if (expansion->inlined == NULL)
-		return;
-	plan->invalItems = list_concat(plan->invalItems, expansion->inlined->invalItems);
-	plan->dependsOnRole |= expansion->inlined->dependsOnRole;
+	if (expansion->inlined != NULL)
+	{
+		plan->invalItems = list_concat(plan->invalItems, expansion->inlined->invalItems);
+		plan->dependsOnRole |= expansion->inlined->dependsOnRole;
+	}
+	return plan;
 }

@@ -4,13 +4,15 @@
 #ifndef LAKE_EXPAND_TABLES_H
 #define LAKE_EXPAND_TABLES_H
 
-#include "nodes/pathnodes.h"
-#include "nodes/plannodes.h"
+#include "optimizer/planner.h"
+
+#include "pg/util/compat.h"
 
 typedef struct Expansion
 {
 	bool		is_skipped;		/* did the database have no transparent table? */
 	bool		has_checks;		/* see write_check.h */
+	List	   *declined;		/* OIDs of functions that were not inlined */
 	PlannerGlobal *inlined;		/* what functions depend on; may be NULL */
 } Expansion;
 
@@ -21,7 +23,11 @@ typedef struct Expansion
 extern Expansion expand_transparent_tables(Query *statement, const char *text,
 										   ParamListInfo parameters);
 
-/* Makes the statement's plan depend on the functions that have been inlined. */
-extern void expansion_finish(const Expansion *expansion, PlannedStmt *plan);
+/* Plans the expanded statement, and makes the plan depend on the functions that were inlined. */
+extern PlannedStmt *expansion_plan(const Expansion *expansion, planner_hook_type planner,
+								   COMPAT_PLANNER_PARAMETERS);
+
+/* For needs_fmgr_hook: must the planner leave this function to be planned by itself? */
+extern bool expansion_forbids_inlining(Oid function);
 
 #endif							/* LAKE_EXPAND_TABLES_H */

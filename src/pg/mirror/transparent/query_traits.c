@@ -3,12 +3,15 @@
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "catalog/pg_class.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/lsyscache.h"
 
 #include "pg/mirror/transparent/query_traits.h"
+#include "pg/util/compat.h"
 
 typedef struct TraitWalk
 {
@@ -86,6 +89,65 @@ query_traits(Node *node)
 	else
 		find_traits(node, &walk);
 	return walk.traits;
+}
+
+typedef struct CtidWalk
+{
+	Index		rtindex;
+	Index		depth;
+} CtidWalk;
+
+/* Tree walker that finds another use of the ctid than as an operand of "="; arg is a CtidWalk. */
+static bool
+find_ctid(Node *node, void *arg)
+{
+	CtidWalk   *walk = arg;
+	List	   *operands = NIL;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_ctid,
+								 (&(CtidWalk) {walk->rtindex, walk->depth + 1}), 0);
+	if (IsA(node, Var))
+		return ((Var *) node)->varno == walk->rtindex &&
+			((Var *) node)->varlevelsup == walk->depth &&
+			((Var *) node)->varattno == SelfItemPointerAttributeNumber;
+	if (IsA(node, OpExpr) && ((OpExpr *) node)->opno == TIDEqualOperator)
+		operands = ((OpExpr *) node)->args;
+	if (IsA(node, ScalarArrayOpExpr) && ((ScalarArrayOpExpr *) node)->opno == TIDEqualOperator)
+		operands = ((ScalarArrayOpExpr *) node)->args;
+	foreach_ptr(Node, operand, operands)
+	{
+		if (!IsA(operand, Var) && find_ctid(operand, walk))
+			return true;
+	}
+	return operands == NIL && expression_tree_walker(node, find_ctid, walk);
+}
+
+bool
+query_only_equates_ctid(Query *query, Index rtindex)
+{
+	return !query_tree_walker(query, find_ctid, &(CtidWalk) {rtindex}, 0);
+}
+
+/* Tree walker */
+static bool
+find_recheck(Node *node, void *arg)
+{
+	Query	   *query = (Query *) node;
+
+	if (node == NULL || !IsA(node, Query))
+		return expression_tree_walker(node, find_recheck, NULL);
+	return (query->commandType != CMD_SELECT && query->commandType != CMD_INSERT) ||
+		query->rowMarks != NIL ||
+		query_tree_walker(query, find_recheck, NULL, QTW_IGNORE_JOINALIASES);
+}
+
+bool
+query_rechecks_rows(Query *query)
+{
+	return find_recheck((Node *) query, NULL);
 }
 
 typedef struct CteWalk

@@ -25,6 +25,7 @@
 #include "utils/rel.h"
 
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/time_travel.h"
@@ -36,7 +37,7 @@
 typedef struct TierUnion
 {
 	const Mirror *mirror;
-	TierRows	rows;
+	bool		has_any_ctid;	/* will any ctid do that no hot row has? */
 	Relation	source;
 	List	   *columns;		/* the Vars that the query uses, with varno 1 */
 } TierUnion;
@@ -80,6 +81,16 @@ tier_subquery_entry(Query *subquery, const char *name)
 		if (!entry->resjunk)
 			rte->eref->colnames = lappend(rte->eref->colnames, makeString(entry->resname));
 	}
+	return rte;
+}
+
+RangeTblEntry *
+tier_empty_entry(void)
+{
+	RangeTblEntry *rte = makeNode(RangeTblEntry);
+
+	rte->rtekind = RTE_RESULT;
+	rte->eref = makeAlias("*RESULT*", NIL);
 	return rte;
 }
 
@@ -247,7 +258,7 @@ mirror_row(const TierUnion *self, const Var *var)
 
 /*
  * Returns an expression that raises an error for a system column.  A null would make a later UPDATE
- * by ctid miss the row.  Since a ctid that has been read is that of a hot row, a check needs none.
+ * by ctid miss the row.  But a ctid that has been read equals that of no cold row.
  */
 static Expr *
 mirror_system_column(const TierUnion *self, const Var *var)
@@ -255,7 +266,7 @@ mirror_system_column(const TierUnion *self, const Var *var)
 	static const Oid types[] = {REGCLASSOID, ANYELEMENTOID, ANYOID};
 	const Mirror *mirror = self->mirror;
 
-	if (self->rows == TIER_COLD_ROWS && var->varattno == SelfItemPointerAttributeNumber)
+	if (self->has_any_ctid && var->varattno == SelfItemPointerAttributeNumber)
 		return (Expr *) makeConst(TIDOID, -1, InvalidOid, sizeof(ItemPointerData),
 								  PointerGetDatum(palloc0(sizeof(ItemPointerData))), false, false);
 	return (Expr *) makeFuncExpr(time_travel_companion("system_column", types, lengthof(types)),
@@ -440,6 +451,22 @@ cold_rows(TierUnion *self, const RangeTblEntry *rte, List *policies)
 					   list_delete_last(output_vars(old)), tier_is_cold(self->mirror, key));
 }
 
+/*
+ * Keeps a subquery from being merged into its parent, by an unused CTE.  Unlike OFFSET 0, that
+ * still lets conditions be pushed down.  After a concurrent update, EvalPlanQual substitutes the
+ * joined row for a subquery, but runs a merged UNION ALL again, and can then lose the updated row.
+ */
+static void
+prevent_pullup(Query *subquery)
+{
+	CommonTableExpr *unused = makeNode(CommonTableExpr);
+
+	unused->ctename = pstrdup("unused");
+	unused->ctequery = (Node *) tier_select(tier_empty_entry(), NIL, NULL);
+	unused->location = -1;
+	subquery->cteList = list_make1(unused);
+}
+
 Mirror *
 tier_union_mirror(const RangeTblEntry *rte)
 {
@@ -451,7 +478,7 @@ tier_union_mirror(const RangeTblEntry *rte)
 void
 tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows)
 {
-	TierUnion	self = {mirror, rows, table_open(mirror->source, NoLock)};
+	TierUnion	self = {mirror, .source = table_open(mirror->source, NoLock)};
 	RangeTblEntry *rte = rt_fetch(rtindex, query->rtable);
 	List	   *policies = copyObject(rte->securityQuals);
 	Query	   *subquery;
@@ -469,14 +496,17 @@ tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows r
 	 */
 	plan_check_privileges(query, rte);
 	ChangeVarNodes((Node *) policies, rtindex, 1, 0);
+	self.has_any_ctid = rows == TIER_COLD_ROWS && query_only_equates_ctid(query, rtindex);
 	rte->securityQuals = NIL;
 	*query = *(Query *) replace_rte_variables((Node *) query, rtindex, 0, renumber_var, &self,
 											  NULL);
 	rte = rt_fetch(rtindex, query->rtable);
-	if (rows == TIER_ALL_ROWS)
-		subquery = all_rows(&self, query, rte, policies);
-	else
+	if (rows == TIER_COLD_ROWS)
 		subquery = cold_rows(&self, rte, policies);
+	else
+		subquery = all_rows(&self, query, rte, policies);
+	if (rows == TIER_RECHECKED_ROWS)
+		prevent_pullup(subquery);
 	lfirst(list_nth_cell(query->rtable, rtindex - 1)) =
 		tier_subquery_entry(name_columns(&self, subquery), rte->eref->aliasname);
 	table_close(self.source, NoLock);

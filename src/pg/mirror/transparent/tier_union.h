@@ -13,7 +13,8 @@
 typedef enum TierRows
 {
 	TIER_ALL_ROWS,
-	TIER_COLD_ROWS				/* their ctid is one that no hot row has */
+	TIER_RECHECKED_ROWS,		/* likewise, in a plan that uses EvalPlanQual */
+	TIER_COLD_ROWS
 } TierRows;
 
 /* Returns the mirror of the table that an entry names without ONLY, if that is transparent. */
@@ -21,7 +22,7 @@ extern Mirror *tier_union_mirror(const RangeTblEntry *rte);
 
 /*
  * Replaces the entry of a transparent table by a subquery for some of its rows, under the same
- * policies.  Only TIER_ALL_ROWS keeps the entry's privilege checks.  All nodes of the query are
+ * policies.  TIER_COLD_ROWS drops the entry's privilege checks.  All nodes of the query are
  * replaced by copies.  Locks the mirror.  Raises 42501 if those fail, 0A000 for TABLESAMPLE, and
  * 55000 if the mirror lacks a column.
  */
@@ -38,5 +39,8 @@ extern Query *tier_select(RangeTblEntry *rte, const List *exprs, Expr *qual);
 
 /* Returns the entry for a subquery. */
 extern RangeTblEntry *tier_subquery_entry(Query *subquery, const char *name);
+
+/* Returns an entry for one row without columns. */
+extern RangeTblEntry *tier_empty_entry(void);
 
 #endif							/* LAKE_TIER_UNION_H */

@@ -12,36 +12,25 @@
  *
  * 3. Any other part that cannot be evaluated twice is left out, so the check may find too much, but
  * never too little.
+ *
+ * 4. A locking clause with LIMIT reaches only the first rows, unless some are locked or change in
+ * the meantime.  So it gets one check for those, and another for all rows, in case that happens.
  */
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
-#include "executor/executor.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
-#include "utils/portal.h"
 
-#include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/query_traits.h"
-#include "pg/mirror/transparent/tier_union.h"
+#include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
-#include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
-
-/*
- * The names of the checks' only columns, by which their plans are found.  They are longer than any
- * identifier.  The first two are the OID of a table, and the third is the name of a cursor.
- */
-#define CHECK_PREFIX	"lakefdw: the statement must not miss any cold row of a transparent table: "
-#define EXACT_CHECK		CHECK_PREFIX "all conditions"
-#define PARTIAL_CHECK	CHECK_PREFIX "some conditions"
-#define CURSOR_CHECK	CHECK_PREFIX "cursor"
 
 typedef struct Check
 {
@@ -182,17 +171,6 @@ reference_to(Index rtindex)
 	return reference;
 }
 
-/* Returns an entry for one row without columns. */
-static RangeTblEntry *
-empty_entry(void)
-{
-	RangeTblEntry *rte = makeNode(RangeTblEntry);
-
-	rte->rtekind = RTE_RESULT;
-	rte->eref = makeAlias("*RESULT*", NIL);
-	return rte;
-}
-
 /* Starts a check for the written table with this index, from a copy of the statement's level. */
 static Check
 begin_check(const Query *statement, int index, bool may_read_ctes)
@@ -238,7 +216,7 @@ keep_only_table(Check *check)
 	/* The other entries keep their places, so that no Var has to change. */
 	query->rtable = NIL;
 	while (list_length(query->rtable) + 1 < table->rtindex)
-		query->rtable = lappend(query->rtable, empty_entry());
+		query->rtable = lappend(query->rtable, tier_empty_entry());
 	query->rtable = lappend(query->rtable, own);
 	query->jointree = makeFromExpr(list_make1(reference_to(table->rtindex)),
 								   (Node *) make_ands_explicit(quals));
@@ -293,11 +271,6 @@ can_follow_limit(const Check *check)
 {
 	const Query *query = check->query;
 
-	foreach_node(RowMarkClause, mark, query->rowMarks)
-	{
-		if (mark->waitPolicy == LockWaitSkip)
-			return false;
-	}
 	return query->limitCount != NULL && !check->is_partial && check->table.level == query &&
 		!query->hasTargetSRFs &&
 		can_repeat(check, (Node *) list_make3(sort_columns(query, 0), query->limitCount,
@@ -392,40 +365,52 @@ add_subquery(Query *query, Query *check, const char *name)
 	query->hasSubLinks = true;
 }
 
+/* Adds a check for a query's rows, or for those of them that satisfy a condition. */
 static void
-finish_check(Query *statement, Check *check)
+add_check(Query *statement, const Mirror *mirror, Query *rows, Expr *qual, const char *name)
 {
-	const Mirror *mirror = check->table.mirror;
 	Const	   *source = makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 								   ObjectIdGetDatum(mirror->source), false, true);
-	Expr	   *is_cold = NULL;
-	Query	   *rows;
 
-	reduce_check(check);
-	if (can_follow_limit(check))
-	{
-		List	   *key = NIL;
-
-		rows = select_first_rows(check);
-		foreach_node(TargetEntry, entry, rows->targetList)
-		{
-			if (!entry->resjunk)
-				key = lappend(key, makeVarFromTargetEntry(1, entry));
-		}
-		is_cold = tier_is_cold(mirror, key);
-	}
-	else
-	{
-		rows = select_matches(check->query);
-		remove_offsets(rows);
-		tier_union_replace(check->table.level == check->query ? rows : check->table.level,
-						   check->table.rtindex, mirror, TIER_COLD_ROWS);
-	}
 	remove_locking_clause(rows);
 	query_lower_cte_references(rows, 2);
 	add_subquery(statement,
-				 tier_select(tier_subquery_entry(rows, "matches"), list_make1(source), is_cold),
-				 check->is_partial ? PARTIAL_CHECK : EXACT_CHECK);
+				 tier_select(tier_subquery_entry(rows, "matches"), list_make1(source), qual), name);
+}
+
+static void
+check_first_rows(Query *statement, const Check *check)
+{
+	Query	   *rows = copyObjectImpl(select_first_rows(check));
+	List	   *key = NIL;
+
+	foreach_node(TargetEntry, entry, rows->targetList)
+	{
+		if (!entry->resjunk)
+			key = lappend(key, makeVarFromTargetEntry(1, entry));
+	}
+	add_check(statement, check->table.mirror, rows, tier_is_cold(check->table.mirror, key),
+			  EXACT_CHECK);
+}
+
+static void
+finish_check(Query *statement, Check *check)
+{
+	const char *name;
+	Query	   *rows;
+
+	reduce_check(check);
+	name = check->is_partial ? PARTIAL_CHECK : EXACT_CHECK;
+	if (can_follow_limit(check))
+	{
+		check_first_rows(statement, check);
+		name = RESERVE_CHECK;
+	}
+	rows = select_matches(check->query);
+	remove_offsets(rows);
+	tier_union_replace(check->table.level == check->query ? rows : check->table.level,
+					   check->table.rtindex, check->table.mirror, TIER_COLD_ROWS);
+	add_check(statement, check->table.mirror, rows, NULL, name);
 }
 
 /* Adds a check for each action WHEN NOT MATCHED BY SOURCE, which can affect any cold row. */
@@ -476,7 +461,7 @@ check_current_of(Query *query)
 		if (!IsA(qual, CurrentOfExpr))
 			continue;
 		name = list_make1(cursor_name((CurrentOfExpr *) qual));
-		add_subquery(query, tier_select(empty_entry(), name, NULL), CURSOR_CHECK);
+		add_subquery(query, tier_select(tier_empty_entry(), name, NULL), CURSOR_CHECK);
 		return true;
 	}
 	return false;
@@ -501,77 +486,4 @@ write_checks_add(Query *query, const List *outer)
 	}
 	check_unmatched_rows(query, may_read_ctes);
 	return true;
-}
-
-/* ---- running the checks ---- */
-
-static _Noreturn void
-reject_cold_row(Oid source, bool is_partial)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot change or lock a cold row of table \"%s\"", get_rel_name(source)),
-			is_partial ?
-			errdetail("A cold row satisfies those conditions of the statement that can be evaluated in advance.  Volatile and correlated ones cannot.") :
-			0,
-			transparency_change_hint(transparent_mirror(source)));
-}
-
-/* Rejects a cursor without a locking clause.  Any other has passed a check of its own. */
-static void
-check_cursor(const char *name)
-{
-	Portal		portal = GetPortalByName(name);
-
-	if (portal != NULL && portal->queryDesc != NULL &&
-		portal->queryDesc->plannedstmt->rowMarks == NIL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("WHERE CURRENT OF on a transparent table requires a cursor with FOR UPDATE"),
-				errdetail("Cursor \"%s\" could be positioned on a cold row.", name));
-}
-
-/* Makes the unused column null, so that its subplan does not run a second time. */
-static void
-mark_as_run(EState *estate, const PlanState *subplan)
-{
-	for (int i = 0; i < list_length(estate->es_plannedstmt->paramExecTypes); i++)
-	{
-		ParamExecData *result = &estate->es_param_exec_vals[i];
-
-		if (result->execPlan != NULL && ((SubPlanState *) result->execPlan)->planstate == subplan)
-			*result = (ParamExecData) {.isnull = true};
-	}
-}
-
-static void
-run_check(EState *estate, PlanState *subplan, const char *name)
-{
-	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	TupleTableSlot *row = ExecProcNode(subplan);
-	bool		is_null = true;
-	Datum		value = TupIsNull(row) ? 0 : slot_getattr(row, 1, &is_null);
-
-	if (!is_null && strcmp(name, CURSOR_CHECK) == 0)
-		check_cursor(TextDatumGetCString(value));
-	else if (!is_null)
-		reject_cold_row(DatumGetObjectId(value), strcmp(name, PARTIAL_CHECK) == 0);
-	mark_as_run(estate, subplan);
-	injection_point("cold-rows-checked");
-	MemoryContextSwitchTo(caller);
-}
-
-void
-write_checks_run(QueryDesc *query)
-{
-	StaticAssertStmt(sizeof CHECK_PREFIX > NAMEDATALEN, "a column could have the name of a check");
-
-	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
-	{
-		const List *columns = subplan == NULL ? NIL : subplan->plan->targetlist;
-		const char *name = columns == NIL ? NULL : linitial_node(TargetEntry, columns)->resname;
-
-		if (name != NULL && strncmp(name, CHECK_PREFIX, strlen(CHECK_PREFIX)) == 0)
-			run_check(query->estate, subplan, name);
-	}
 }

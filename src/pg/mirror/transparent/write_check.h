@@ -4,7 +4,7 @@
 #ifndef LAKE_WRITE_CHECK_H
 #define LAKE_WRITE_CHECK_H
 
-#include "executor/execdesc.h"
+#include "nodes/parsenodes.h"
 
 /*
  * Adds a check for each transparent table that one query level changes or locks, and returns
@@ -12,11 +12,5 @@
  * replaced.  outer lists the enclosing Querys.
  */
 extern bool write_checks_add(Query *query, const List *outer);
-
-/*
- * Runs the checks of a plan, before its first row.  Raises 55000 if one finds a cold row, and 0A000
- * for WHERE CURRENT OF a cursor that could be on one.
- */
-extern void write_checks_run(QueryDesc *query);
 
 #endif							/* LAKE_WRITE_CHECK_H */

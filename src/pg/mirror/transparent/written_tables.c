@@ -10,7 +10,6 @@
 #include "parser/parse_relation.h"
 #include "parser/parsetree.h"
 
-#include "pg/mirror/transparent/tier_union.h"
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
 
@@ -67,7 +66,7 @@ written_tables(Query *query)
 }
 
 void
-replace_read_tables(Query *query)
+replace_read_tables(Query *query, TierRows rows)
 {
 	if (query->jointree == NULL)
 		return;
@@ -76,7 +75,7 @@ replace_read_tables(Query *query)
 		const Mirror *mirror = tier_union_mirror(rt_fetch(rtindex, query->rtable));
 
 		if (mirror != NULL && !is_written(query, rtindex))
-			tier_union_replace(query, rtindex, mirror, TIER_ALL_ROWS);
+			tier_union_replace(query, rtindex, mirror, rows);
 	}
 }
 
@@ -91,5 +90,5 @@ remove_locking_clause(Query *query)
 	}
 	query->rowMarks = NIL;
 	query->hasForUpdate = false;
-	replace_read_tables(query);
+	replace_read_tables(query, TIER_ALL_ROWS);
 }

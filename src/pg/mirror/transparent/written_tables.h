@@ -4,7 +4,7 @@
 #ifndef LAKE_WRITTEN_TABLES_H
 #define LAKE_WRITTEN_TABLES_H
 
-#include "pg/mirror/mirror.h"
+#include "pg/mirror/transparent/tier_union.h"
 
 typedef struct WrittenTable
 {
@@ -23,7 +23,7 @@ extern List *written_tables(Query *query);
 extern Query *covered_subquery(const RangeTblEntry *rte);
 
 /* Replaces the other transparent tables in the FROM clause of one query level by all their rows. */
-extern void replace_read_tables(Query *query);
+extern void replace_read_tables(Query *query, TierRows rows);
 
 /* Removes a query's locking clause, and replaces the tables that this leaves to be only read. */
 extern void remove_locking_clause(Query *query);

@@ -1,0 +1,140 @@
+/*
+ * Running the checks for cold rows that write_check.c has added to a statement.
+ */
+#include "postgres.h"
+
+#include "executor/executor.h"
+#include "executor/instrument.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/portal.h"
+
+#include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/run_checks.h"
+#include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+StaticAssertDecl(sizeof CHECK_PREFIX > NAMEDATALEN, "a column could have the name of a check");
+
+static _Noreturn void
+reject_cold_row(Oid source, bool is_partial)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change or lock a cold row of table \"%s\"", get_rel_name(source)),
+			is_partial ?
+			errdetail("A cold row satisfies those conditions of the statement that can be evaluated in advance.  Volatile and correlated ones cannot.") :
+			0,
+			transparency_change_hint(transparent_mirror(source)));
+}
+
+/* Rejects a cursor without a locking clause.  Any other has passed a check of its own. */
+static void
+check_cursor(const char *name)
+{
+	Portal		portal = GetPortalByName(name);
+
+	if (portal != NULL && portal->queryDesc != NULL &&
+		portal->queryDesc->plannedstmt->rowMarks == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("WHERE CURRENT OF on a transparent table requires a cursor with FOR UPDATE"),
+				errdetail("Cursor \"%s\" could be positioned on a cold row.", name));
+}
+
+/* Makes the unused column null, so that its subplan does not run a second time. */
+static void
+mark_as_run(EState *estate, const PlanState *subplan)
+{
+	for (int i = 0; i < list_length(estate->es_plannedstmt->paramExecTypes); i++)
+	{
+		ParamExecData *result = &estate->es_param_exec_vals[i];
+
+		if (result->execPlan != NULL && ((SubPlanState *) result->execPlan)->planstate == subplan)
+			*result = (ParamExecData) {.isnull = true};
+	}
+}
+
+/* Returns the name of a subplan if it is a check, or else NULL.  plan may be NULL. */
+static const char *
+check_name(const Plan *plan)
+{
+	const char *name;
+
+	if (plan == NULL || plan->targetlist == NIL)
+		return NULL;
+	name = linitial_node(TargetEntry, plan->targetlist)->resname;
+	return name != NULL && strncmp(name, CHECK_PREFIX, strlen(CHECK_PREFIX)) == 0 ? name : NULL;
+}
+
+static void
+run_check(PlanState *subplan, const char *name)
+{
+	MemoryContext caller = MemoryContextSwitchTo(subplan->state->es_query_cxt);
+	TupleTableSlot *row = ExecProcNode(subplan);
+	bool		is_null = true;
+	Datum		value = TupIsNull(row) ? 0 : slot_getattr(row, 1, &is_null);
+
+	if (!is_null && strcmp(name, CURSOR_CHECK) == 0)
+		check_cursor(TextDatumGetCString(value));
+	else if (!is_null)
+		reject_cold_row(DatumGetObjectId(value), strcmp(name, PARTIAL_CHECK) == 0);
+	MemoryContextSwitchTo(caller);
+	injection_point("cold-rows-checked");
+}
+
+void
+write_checks_prepare(QueryDesc *query)
+{
+	foreach_ptr(const Plan, subplan, query->plannedstmt->subplans)
+	{
+		if (strings_equal(check_name(subplan), RESERVE_CHECK))
+			query->instrument_options |= INSTRUMENT_ROWS;
+	}
+}
+
+void
+write_checks_run(QueryDesc *query)
+{
+	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
+	{
+		const char *name = subplan == NULL ? NULL : check_name(subplan->plan);
+
+		if (name == NULL)
+			continue;
+		mark_as_run(query->estate, subplan);
+		if (strcmp(name, RESERVE_CHECK) != 0)
+			run_check(subplan, name);
+	}
+}
+
+static double
+rows_returned(const PlanState *node)
+{
+	return node->instrument->ntuples + node->instrument->tuplecount;
+}
+
+/* Plan walker that finds a locking clause that has passed over a row. */
+static bool
+has_passed_row(PlanState *node, void *arg)
+{
+	if (IsA(node, LockRowsState) && rows_returned(outerPlanState(node)) > rows_returned(node))
+		return true;
+	return planstate_tree_walker(node, has_passed_row, NULL);
+}
+
+/* A check that has run is finished, and its Limit node returns nothing further. */
+void
+write_checks_repeat(QueryDesc *query)
+{
+	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
+	{
+		if (subplan == NULL || !strings_equal(check_name(subplan->plan), RESERVE_CHECK) ||
+			!ScanDirectionIsForward(query->estate->es_direction))
+			continue;
+		if (has_passed_row(query->planstate, NULL))
+			run_check(subplan, RESERVE_CHECK);
+	}
+}
