@@ -289,6 +289,24 @@ SELECT cancels(location) FROM unnest('{s3a://b/t/metadata/00002-a, s3://b/old/00
   s3://c/t/metadata/00002-a}'::text[]) location;
 ROLLBACK;
 
+-- lake.register_table() cancels the purge even for a version that the purge has not queued.
+CALL busy_table('unlogged');
+SELECT FROM lake.set_properties('unlogged', '{"write.metadata.delete-after-commit.enabled": "false",
+  "write.metadata.previous-versions-max": "1"}');
+SELECT metadata_file('unlogged') AS earlier, directory('unlogged') AS unlogged \gset
+SELECT FROM lake.set_properties('unlogged', jsonb_build_object('write.metadata.path', :'unlogged' || '-moved'));
+INSERT INTO unlogged VALUES (2);
+INSERT INTO unlogged VALUES (3);
+DROP TABLE unlogged;
+BEGIN;
+SET LOCAL lakefdw.deletion_delay = '1h';
+SELECT FROM lake.register_table('needed_files', 'n.unlogged', :'earlier');
+SELECT count(*) FROM lake.deletion_queue WHERE table_name = 'unlogged' AND kind = 'data';
+ROLLBACK;
+CALL clean();
+\setenv UNLOGGED :unlogged
+\! rm -rf "$UNLOGGED" "$UNLOGGED"-moved
+
 -- Nothing is deleted while two entries of other names have the table.
 CALL busy_table('twice');
 SELECT metadata_file('twice') AS earlier, directory('twice') AS twice, file_path AS data

@@ -498,7 +498,10 @@ deletion_is_due(DeletionHorizon *horizon, const QueuedFile *file)
 typedef struct Recovery
 {
 	const CleanupTable *table;
+	const char *server;
 	TimestampTz dropped_at;		/* when its metadata file was queued, or 0 */
+	TimestampTz purged_at;		/* when its last version was, or 0 if due */
+	bool		is_original;	/* do its directories have queued files? */
 } Recovery;
 
 /*
@@ -512,12 +515,18 @@ find_purge(void *arg, const QueuedFile *file)
 	const CleanupTable *table = recovery->table;
 	const char *location = table->version->metadata_location;
 
+	if (strcmp(file->server, recovery->server) == 0)
+	{
+		recovery->is_original |= cleanup_table_find(table, file->directory) != NULL;
+		if (file->is_last_version && file->queued_at > deletion_horizon().cutoff)
+			recovery->purged_at = file->queued_at;
+	}
 	if (strcmp(location_name(file->path), location_name(location)) != 0 ||
 		strcmp(file->path, lake_store_path(table->catalog->store, lake_current_arena(),
 										   location)) != 0)
 		return;
 	if (file->is_redundant || (!file->is_by_path && file->queued_at <= deletion_horizon().cutoff) ||
-		strcmp(file->server, GetForeignServer(table->server->oid)->servername) != 0)
+		strcmp(file->server, recovery->server) != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("metadata file \"%s\" is queued for deletion", name_from_lake(location)),
@@ -551,11 +560,16 @@ deletion_queue_cancel(const char *table_uuid, TimestampTz queued_at)
 void
 deletion_queue_recover(const CleanupTable *table)
 {
-	Recovery	recovery = {table};
+	Recovery	recovery = {table, GetForeignServer(table->server->oid)->servername};
 
 	deletion_queue_visit(table->version->uuid, find_purge, &recovery);
 	if (recovery.dropped_at != 0)
 		deletion_queue_cancel(table->version->uuid, recovery.dropped_at);
+
+	/* A version that had left the metadata log was not queued by the purge. */
+	if (recovery.is_original && recovery.purged_at != 0 &&
+		recovery.purged_at != recovery.dropped_at)
+		deletion_queue_cancel(table->version->uuid, recovery.purged_at);
 }
 
 static bool
