@@ -54,6 +54,16 @@ SELECT try($$DELETE FROM parted WHERE at = current_date - 98 RETURNING id$$),
   try(format($$DELETE FROM parted WHERE at = %L RETURNING id$$, current_date - 98)),
   try(format($$SELECT FROM (SELECT FROM parted WHERE at = %L FOR UPDATE) s$$, current_date - 98));
 
+-- A write's scalar subquery is not rechecked row by row, so a join in it can use the table's indexes.
+BEGIN;
+SET LOCAL enable_seqscan = off;
+SET LOCAL enable_hashjoin = off;
+SET LOCAL enable_mergejoin = off;
+SET LOCAL lakefdw.enable_vectorized = off;
+SELECT try($$EXPLAIN (COSTS OFF) UPDATE tenants
+  SET name = (SELECT e.code FROM tenants t LEFT JOIN events e ON e.id = t.id WHERE t.name = 'one')$$) ~ 'Index Cond: \(id = t';
+COMMIT;
+
 -- These reach a cold row only after other rows.
 SELECT try($$DELETE FROM events WHERE ctid >= '(0,1)' AND id > 19 RETURNING id$$),
   try('SELECT id FROM (SELECT * FROM parted ORDER BY id OFFSET 20) s FOR UPDATE'),

@@ -131,6 +131,13 @@ query_only_equates_ctid(Query *query, Index rtindex)
 	return !query_tree_walker(query, find_ctid, &(CtidWalk) {rtindex}, 0);
 }
 
+bool
+level_rechecks_rows(const Query *query)
+{
+	return (query->commandType != CMD_SELECT && query->commandType != CMD_INSERT) ||
+		query->rowMarks != NIL;
+}
+
 /* Tree walker */
 static bool
 find_recheck(Node *node, void *arg)
@@ -139,8 +146,7 @@ find_recheck(Node *node, void *arg)
 
 	if (node == NULL || !IsA(node, Query))
 		return expression_tree_walker(node, find_recheck, NULL);
-	return (query->commandType != CMD_SELECT && query->commandType != CMD_INSERT) ||
-		query->rowMarks != NIL ||
+	return level_rechecks_rows(query) ||
 		query_tree_walker(query, find_recheck, NULL, QTW_IGNORE_JOINALIASES);
 }
 

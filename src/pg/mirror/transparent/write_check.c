@@ -32,12 +32,20 @@
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
 
+/* What the enclosing levels permit */
+typedef struct Surroundings
+{
+	bool		may_read_ctes;	/* can they be evaluated before the statement? */
+	bool		may_follow_limit;	/* EvalPlanQual would run an uncounted
+									 * copy */
+} Surroundings;
+
 typedef struct Check
 {
 	Query	   *query;			/* a copy of the statement's level, as a
 								 * SELECT */
 	WrittenTable table;			/* in that copy */
-	bool		may_read_ctes;	/* can they be evaluated before the statement? */
+	Surroundings around;
 	bool		is_partial;		/* has anything been left out? */
 } Check;
 
@@ -147,7 +155,7 @@ can_repeat(const Check *check, Node *node)
 	QueryTraits traits = query_traits(node);
 
 	return !traits.has_effects && !traits.uses_outer_level &&
-		(check->may_read_ctes || !traits.uses_cte);
+		(check->around.may_read_ctes || !traits.uses_cte);
 }
 
 static List *
@@ -173,10 +181,10 @@ reference_to(Index rtindex)
 
 /* Starts a check for the written table with this index, from a copy of the statement's level. */
 static Check
-begin_check(const Query *statement, int index, bool may_read_ctes)
+begin_check(const Query *statement, int index, Surroundings around)
 {
 	Query		original = *statement;
-	Check		check = {.may_read_ctes = may_read_ctes};
+	Check		check = {.around = around};
 
 	original.cteList = original.returningList = original.withCheckOptions = NIL;
 	original.mergeActionList = NIL;
@@ -272,7 +280,7 @@ can_follow_limit(const Check *check)
 	const Query *query = check->query;
 
 	return query->limitCount != NULL && !check->is_partial && check->table.level == query &&
-		!query->hasTargetSRFs &&
+		check->around.may_follow_limit && !query->hasTargetSRFs &&
 		can_repeat(check, (Node *) list_make3(sort_columns(query, 0), query->limitCount,
 											  query->limitOffset));
 }
@@ -415,7 +423,7 @@ finish_check(Query *statement, Check *check)
 
 /* Adds a check for each action WHEN NOT MATCHED BY SOURCE, which can affect any cold row. */
 static void
-check_unmatched_rows(Query *merge, bool may_read_ctes)
+check_unmatched_rows(Query *merge, Surroundings around)
 {
 	foreach_node(MergeAction, action, merge->mergeActionList)
 	{
@@ -424,7 +432,7 @@ check_unmatched_rows(Query *merge, bool may_read_ctes)
 		if (COMPAT_MATCH_KIND(action) != MERGE_WHEN_NOT_MATCHED_BY_SOURCE ||
 			action->commandType == CMD_NOTHING)
 			continue;
-		check = begin_check(merge, 0, may_read_ctes);
+		check = begin_check(merge, 0, around);
 		check.query->jointree->quals = make_and_qual(copyObject(merge->jointree->quals),
 													 copyObject(action->qual));
 		keep_only_table(&check);
@@ -472,18 +480,20 @@ write_checks_add(Query *query, const List *outer)
 {
 	bool		is_inherited = query->commandType == CMD_SELECT && !query->hasForUpdate;
 	int			count = is_inherited ? 0 : list_length(written_tables(query));
-	bool		may_read_ctes;
+	Surroundings around = {.may_follow_limit = true};
 
 	if (count == 0 || check_current_of(query))
 		return count > 0;
 	share_subqueries(query);
-	may_read_ctes = share_ctes(lcons(query, list_copy(outer)));
+	around.may_read_ctes = share_ctes(lcons(query, list_copy(outer)));
+	foreach_node(Query, level, outer)
+		around.may_follow_limit &= !level_rechecks_rows(level);
 	for (int i = 0; i < count; i++)
 	{
-		Check		check = begin_check(query, i, may_read_ctes);
+		Check		check = begin_check(query, i, around);
 
 		finish_check(query, &check);
 	}
-	check_unmatched_rows(query, may_read_ctes);
+	check_unmatched_rows(query, around);
 	return true;
 }
