@@ -68,7 +68,7 @@ step s2_commit	{ COMMIT; }
 session s3
 step s3_back	{ SELECT roll_back(); }
 step s3_rename	{ SELECT rename_column(); }
-step s3_read	{ TABLE t ORDER BY 1; }
+step s3_read	{ TABLE t ORDER BY 1, 3; }
 
 session s4
 setup			{ SET lock_timeout = 10; }
