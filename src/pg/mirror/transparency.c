@@ -140,6 +140,7 @@ typedef struct BoundaryKey
 
 static BoundaryKey cached_key;
 static Boundary cached_boundary;
+static int64 cached_drops;		/* see TieringState */
 
 /* Subtransaction callback */
 static void
@@ -149,21 +150,6 @@ forget_boundary(SubXactEvent event, SubTransactionId own, SubTransactionId paren
 		cached_key.target = InvalidOid;
 }
 
-static Boundary
-read_boundary(const Mirror *mirror, Snapshot snapshot)
-{
-	MirrorState state = mirror_state_read(mirror->target, snapshot);
-
-	if (state.tiering.drops != mirror_state_read(mirror->target, NULL).tiering.drops)
-		ereport(ERROR,
-				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("could not serialize access to table \"%s\"", get_rel_name(mirror->source)),
-				errdetail("It has lost a partition, or its tiering has changed, since the snapshot was taken."),
-				errhint("The transaction might succeed if retried."));
-	return boundary_of(mirror, &state);
-}
-
-/* Once the source is locked, no other transaction can make a partition leave. */
 Boundary
 transparency_boundary(const Mirror *mirror, Snapshot snapshot)
 {
@@ -174,11 +160,26 @@ transparency_boundary(const Mirror *mirror, Snapshot snapshot)
 
 	if (memcmp(&key, &cached_key, sizeof key) != 0)
 	{
-		cached_boundary = read_boundary(mirror, snapshot);
+		MirrorState state = mirror_state_read(mirror->target, snapshot);
+
+		cached_boundary = boundary_of(mirror, &state);
+		cached_drops = state.tiering.drops;
 		cached_key = key;
 	}
 	cached_boundary.column = mirror->tiering_column;
 	return cached_boundary;
+}
+
+void
+transparency_check_drops(const Mirror *mirror, Snapshot snapshot)
+{
+	(void) transparency_boundary(mirror, snapshot);
+	if (cached_drops != mirror_state_read(mirror->target, NULL).tiering.drops)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access to table \"%s\"", get_rel_name(mirror->source)),
+				errdetail("It has lost a partition, or its tiering has changed, since the snapshot was taken."),
+				errhint("The transaction might succeed if retried."));
 }
 
 static Mirror *

@@ -26,11 +26,15 @@ extern Mirror *transparent_mirror(Oid source);
  */
 extern void transparency_check_snapshot(const QueryDesc *query);
 
-/*
- * Returns the boundary of a locked mirror under a snapshot.  Raises 40001 if a partition of the
- * source has left since, because the source would lack rows above that boundary.
- */
+/* Returns the boundary of a locked mirror under a snapshot. */
 extern Boundary transparency_boundary(const Mirror *mirror, Snapshot snapshot);
+
+/*
+ * Raises 40001 if a partition of the source has left since a snapshot, because the source would
+ * lack rows above that boundary.  This is for the executor, since the snapshot of the planner can
+ * predate a wait for the lock.
+ */
+extern void transparency_check_drops(const Mirror *mirror, Snapshot snapshot);
 
 /* Raises 55000 unless the library was preloaded, and 0A000 for an unsuitable source. */
 extern void transparency_check_new(const Mirror *mirror);

@@ -30,6 +30,8 @@ step hold			{ SELECT FROM pg_advisory_lock(hashtext('cold-rows-checked')); }
 step release		{ SELECT FROM pg_advisory_unlock_all(); }
 step move_t			{ CALL lake.refresh_mirrors('t'); }
 step move_p			{ CALL lake.refresh_mirrors('p'); }
+step begin_drop		{ BEGIN; DROP TABLE old; }
+step commit_drop	{ COMMIT; }
 step add_late		{ INSERT INTO t VALUES (3, '1999-01-01', 0); }
 step add_column		{ ALTER TABLE t ADD c int; }
 step stop			{ SELECT lake.stop_tiering('t'); }
@@ -49,6 +51,7 @@ step delete			{ DELETE FROM t WHERE id = 1; }
 step merge			{ MERGE INTO t USING (VALUES (1)) s (id) ON t.id = s.id WHEN MATCHED THEN UPDATE SET n = 1; }
 step lock			{ SELECT id FROM t WHERE id = 1 FOR SHARE; }
 step update_p		{ UPDATE p SET n = 1 WHERE id = 1; }
+step update_recent	{ UPDATE p SET n = 1 WHERE id = 2 RETURNING id; }
 step change_total	{ UPDATE totals SET n = 1 WHERE id = 1; }
 step change_newest	{ UPDATE t SET n = 1 WHERE id = 2; }
 step commit			{ COMMIT; }
@@ -85,6 +88,10 @@ permutation move_t lock_newest skip_newest begin change_newest skip_newest lock_
 permutation snapshot move_p read_p commit read_p
 permutation snapshot move_p read_recent commit
 permutation snapshot move_p update_p commit
+
+# In READ COMMITTED, a statement that has waited for the drop runs under a later snapshot.
+permutation begin_drop read_p commit_drop
+permutation begin_drop update_recent commit_drop
 
 # A late row is returned once, before and after its eviction.
 permutation move_t add_late read_t snapshot move_t read_t commit read_t

@@ -499,6 +499,7 @@ begin_transparent(LakeScan *scan)
 	self->mirror = mirror_get(scan_relid(scan));
 	if (self->mirror == NULL || !mirror_is_transparent(self->mirror))
 		elog(ERROR, "table is no longer transparent");
+	transparency_check_drops(self->mirror, scan->node->ss.ps.state->es_snapshot);
 	self->boundary = transparency_boundary(self->mirror, scan->node->ss.ps.state->es_snapshot);
 	if (self->use == MIRROR_USE_OLD_ROWS && excludes_old_rows(scan))
 	{
