@@ -30,6 +30,8 @@ INSERT INTO queries VALUES ('TABLE events'), ('TABLE parted'), ('SELECT FROM eve
   ('SELECT id FROM events WHERE at IS NULL OR at = ''-infinity'''),
   ('SELECT id FROM events WHERE code = ''c33'' OR amount = 3'),
   ('SELECT id FROM events WHERE at >= current_date - 30'),
+  ($$SELECT id FROM events WHERE date_trunc('day', at) = '2026-01-01 08:30'$$),
+  ('SELECT id FROM parted WHERE extract(year FROM at) = 2025.5'),
   ('SELECT id FROM parted WHERE at < now() - interval ''150 days'''),
   ('SELECT (SELECT count(*) FROM events e WHERE e.tenant = t.id) FROM tenants t'),
   ('SELECT * FROM tenants t, LATERAL (SELECT min(at) FROM parted WHERE tenant = t.id) s'),

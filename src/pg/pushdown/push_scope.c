@@ -93,7 +93,8 @@ push_evaluate(const PushScope *scope, Expr *literal, NullableDatum *result)
 static Predicate *
 no_value_of(const PushScope *scope, const LakeField *field)
 {
-	const NameMapping *mapping = scope->relation->table->name_mapping;
+	const LakeTable *table = scope->relation->table;
+	const NameMapping *mapping = table == NULL ? NULL : table->name_mapping;
 
 	if (mapping == NULL || !mapping->is_inferred)
 		return predicate_constant(scope->arena, false);

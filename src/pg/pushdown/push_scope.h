@@ -25,7 +25,7 @@ typedef bool (*PushValue) (void *arg, Expr *expr, Datum *value, bool *is_null);
 typedef struct PushScope
 {
 	LakeArena  *arena;			/* holds predicates and their values */
-	const LakeRelation *relation;
+	const LakeRelation *relation;	/* only its columns are required */
 	Index		varno;			/* varno of the relation's Vars */
 	PushValue	value;
 	void	   *value_arg;
