@@ -32,7 +32,7 @@ typedef struct ComputedInput
 	ColumnConverter *converter;
 } ComputedInput;
 
- /* Returns the index of a column's field, or -1. */
+/* Returns the index of a column's field in computed->columns, or -1. */
 static int
 find_index(const ComputedColumns *computed, const LakeColumn *column)
 {
@@ -90,6 +90,10 @@ computed_columns_find_newer(const ComputedColumns *computed, const Bitmapset *wh
 	return NULL;
 }
 
+/*
+ * Returns a ComputedInput for each column that an expression reads.  Raises an error for a metadata
+ * column, which has no vector.
+ */
 static List *
 list_inputs(const ComputedColumns *computed, Node *expression, const LakeVector **vectors)
 {
@@ -122,6 +126,7 @@ list_inputs(const ComputedColumns *computed, Node *expression, const LakeVector 
 	return inputs;
 }
 
+/* Evaluates an expression for one row of its inputs, and appends the result to "out". */
 static void
 compute_value(ExprState *expression, ExprContext *context, List *inputs, uint32 row,
 			  const DatumWriter *writer, VectorBuilder *out)
@@ -141,6 +146,11 @@ compute_value(ExprState *expression, ExprContext *context, List *inputs, uint32 
 	ResetExprContext(context);
 }
 
+/*
+ * Replaces a column's vector by one with the values of its default or generation expression.  Rows
+ * that are not selected become null.  A column that ADD COLUMN has filled keeps the values that it
+ * already has.
+ */
 static void
 compute_column(const ComputedColumns *computed, const LakeColumn *column, Node *expression,
 			   EState *estate, const LakeVector **vectors, const LakeBatch *batch)
@@ -185,7 +195,7 @@ computed_columns_apply(const ComputedColumns *computed, const Bitmapset *which,
 	TupleTableSlot *slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)),
 													&TTSOpsVirtual);
 
-	/* A generated column may read one that gets its default. */
+	/* Defaults come first, since a generated column may read one. */
 	const Bitmapset *passes[] = {computed->filled, computed->generated};
 
 	GetPerTupleExprContext(estate)->ecxt_scantuple = ExecStoreAllNullTuple(slot);

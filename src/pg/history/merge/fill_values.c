@@ -16,7 +16,10 @@
 #include "pg/util/runtime_pg.h"
 #include "table/lineage/revert_path.h"
 
-/* Reads the history back to base_id, or to the start for -1.  It shows all changes of schema. */
+/*
+ * Reads the history from head_id back to base_id, or to the start for -1.  The result shows all
+ * changes of schema.
+ */
 static const RevertPath *
 read_path(const LakeRelation *relation, int64 head_id, int64 base_id)
 {
@@ -27,7 +30,10 @@ read_path(const LakeRelation *relation, int64 head_id, int64 base_id)
 							period);
 }
 
-/* Does a snapshot descend from a commit of this transaction, which has not been rolled back? */
+/*
+ * Does a snapshot descend from a commit that the transaction xid has made, and that has not been
+ * rolled back?  The history is read back to base_id.
+ */
 static bool
 descends_from(const LakeRelation *relation, int64 snapshot_id, int64 base_id, const char *xid)
 {
@@ -46,12 +52,14 @@ descends_from(const LakeRelation *relation, int64 snapshot_id, int64 base_id, co
 	return false;
 }
 
+/* Does the schema of a retained snapshot have this field? */
 static bool
 has_field(const LakeRelation *relation, int64 snapshot_id, int32 field_id)
 {
 	return lake_schema_find_id(relation_snapshot_schema(relation, snapshot_id), field_id) != NULL;
 }
 
+/* Returns the parsed PROPERTY_FILL_VALUE of a field, or NULL if the table has none. */
 static LakeJson *
 find_record(const LakeRelation *relation, int32 field_id)
 {
@@ -70,7 +78,10 @@ find_fill(const LakeRelation *relation, int32 field_id)
 	return record == NULL || json_find(record, "value") == NULL ? NULL : record;
 }
 
-/* Was the table empty when it got a field?  Filling that has then left no commit. */
+/*
+ * Was the table empty when it got a field?  ADD COLUMN then had no rows to fill, and has left no
+ * commit.  We count the rows of the newest ancestor that lacks the field.
+ */
 static bool
 was_empty_before(const LakeRelation *relation, int64 base_id, int32 field_id)
 {
@@ -121,8 +132,8 @@ bool
 fill_was_written(const LakeRelation *relation, const LakeField *field)
 {
 	/*
-	 * Version 0.8.0 recorded other values than constants only for the newest
-	 * field.
+	 * Version 0.8.0 wrote that record only for constants.  Of the other
+	 * fields, it names just the newest, in PROPERTY_LAST_FILLED.
 	 */
 	return find_record(relation, field->id) != NULL ||
 		strings_equal(table_property(lake_current_arena(), relation->table, PROPERTY_LAST_FILLED),

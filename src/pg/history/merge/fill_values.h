@@ -7,9 +7,10 @@
 #include "pg/relation/relation.h"
 
 /*
- * Returns a copy of the target's current schema, in the current memory context, in which such
- * fields have an initial-default if they are newer than the base.  Returns schema itself if there
- * are none.  The snapshots must be retained.  Throws CORRUPT for a malformed table property.
+ * Returns a copy of the target's current schema, in the current memory context, in which the fields
+ * that ADD COLUMN has filled with one value since the base have that value as their
+ * initial-default.  Returns schema itself if there are none.  The snapshots must be retained.
+ * Throws CORRUPT for a malformed table property.
  */
 extern const LakeSchema *fill_values_apply(const LakeRelation *target, const LakeSchema *schema,
 										   int64 base_id, int64 source_id);
@@ -24,7 +25,7 @@ extern LakeJson *fill_value_of(const LakeRelation *relation, const LakeField *fi
 /* Is it known that ADD COLUMN has written values of the field into the rows? */
 extern bool fill_was_written(const LakeRelation *relation, const LakeField *field);
 
-/* Likewise, but only if those values are not recorded. */
+/* Has ADD COLUMN filled the field without recording one value for all rows? */
 extern bool fill_value_varies(const LakeRelation *relation, const LakeField *field);
 
 #endif							/* LAKE_FILL_VALUES_H */

@@ -1,6 +1,9 @@
 /*
  * The three-way merge of rows that have a key, for reverts, cherry-picks and merges.
  *
+ * A merge applies a list of steps to the current version.  Each step replaces "old" rows, which its
+ * base has, by "new" ones, which its incoming version has.
+ *
  * Each column takes the side that has changed it.  A row conflicts if both sides have changed a
  * column differently, if one has changed the row and the other has deleted it, or if both have
  * inserted it with different values.  Only versions are compared, so neither the number of the
@@ -25,7 +28,10 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-/* The sets of a step, in their order.  The current rows follow those of all steps. */
+/*
+ * The sets of rows that are read for each step.  A RowVersion's set is the step's index times
+ * SETS_PER_STEP, plus one of these.  The current rows follow the sets of all steps.
+ */
 enum
 {
 	SET_OLD,
@@ -35,21 +41,23 @@ enum
 	SETS_PER_STEP
 };
 
- /* One key, as the steps so far have left it */
+/* The row of one key, as the steps so far have left it */
 typedef struct MergedRow
 {
 	KeyMerge   *merge;
 	RowVersions *versions;
-	LakeBytes  *cells;
+	LakeBytes  *cells;			/* its values, and any row id */
 	const RowVersion *current;	/* NULL if the table lacks the key */
-	const RowVersion *origin;	/* NULL if the row does not exist */
+	const RowVersion *origin;	/* the version that the cells began as; NULL
+								 * if the row does not exist */
 	bool		is_touched;		/* have others written it since this step? */
 	Bitmapset  *disputed;		/* columns that earlier steps found changed */
-	bool		is_combined;
-	RowConflicts *conflicts;	/* where its last one is recorded, or NULL */
+	bool		is_combined;	/* has it changes of both sides? */
+	RowConflicts *conflicts;	/* where its last conflict is recorded, or
+								 * NULL */
 } MergedRow;
 
- /* ---- steps ---- */
+/* ---- steps ---- */
 
 bool
 merge_plan_has_ids(const RowChange *change, const ChangePlan *plan)
@@ -61,7 +69,10 @@ merge_plan_has_ids(const RowChange *change, const ChangePlan *plan)
 	return has_ids;
 }
 
-/* Removes the pairs of rows that are equal in the first count fields, except for unseen ones. */
+/*
+ * Removes the pairs of a new and a rewritten row that are equal in the first count fields, since
+ * such a row was only copied to another file.  The fields in change->unseen are not compared.
+ */
 static void
 cancel_copies(const RowChange *change, RowSet *new, RowSet *rewritten, int count)
 {
@@ -106,7 +117,10 @@ merge_step_create(const RowChange *change, const LakeSnapshot *base, const Chang
 
 /* ---- one key ---- */
 
-/* Generated columns follow the others, and unseen ones stay, so neither can conflict. */
+/*
+ * Do two rows differ in a column that can conflict?  A generated column cannot, since it is
+ * computed from the others.  Nor can one in change->unseen, since it keeps its current value.
+ */
 static inline bool
 differs(const MergedRow *row, int column, const LakeBytes *a, const LakeBytes *b)
 {
@@ -115,7 +129,10 @@ differs(const MergedRow *row, int column, const LakeBytes *a, const LakeBytes *b
 		!bms_is_member(column, row->merge->change->unseen);
 }
 
-/* Filling a new column is no change, so callers ignore those that an older version lacks. */
+/*
+ * Are two rows equal in all columns that can conflict, except for the ignored ones?  Callers ignore
+ * the columns that an older version lacks, because filling a new column is no change.
+ */
 static bool
 is_equal(const MergedRow *row, const LakeBytes *a, const LakeBytes *b, const Bitmapset *ignored)
 {
@@ -127,6 +144,7 @@ is_equal(const MergedRow *row, const LakeBytes *a, const LakeBytes *b, const Bit
 	return true;
 }
 
+/* Adds a version's row to a set, unless the version is NULL. */
 static void
 add_version(RowSet *set, const RowVersion *version)
 {
@@ -134,6 +152,7 @@ add_version(RowSet *set, const RowVersion *version)
 		row_set_add_row(set, version->rows, version->position);
 }
 
+/* Replaces the whole row by a version, or deletes it if that is NULL. */
 static void
 take_version(MergedRow *row, const RowVersion *version)
 {
@@ -143,7 +162,12 @@ take_version(MergedRow *row, const RowVersion *version)
 		memcpy(row->cells, version->cells, row->merge->change->merged.width * sizeof(LakeBytes));
 }
 
-/* Records a conflict of a step.  Returns true if the incoming side wins. */
+/*
+ * Records the three versions of a conflicting row, and returns true if the incoming side wins.
+ *
+ * A key can conflict in several steps.  Each further conflict goes to the next RowConflicts of the
+ * list, so that lake.conflicts() can show them as separate rows.
+ */
 static bool
 resolve_conflict(MergedRow *row, const RowVersion *old, const RowVersion *new)
 {
@@ -162,7 +186,10 @@ resolve_conflict(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	return merge->action == RESOLVE_OVERWRITE;
 }
 
-/* Unless an old row's id stays with its key or goes away, a new row may bring it back again. */
+/*
+ * Stops keeping row ids unless "other", the cells of a row or NULL, has the same id as an old row.
+ * If that id neither stays with its key nor goes away, a new row could bring it back a second time.
+ */
 static void
 require_same_id(const MergedRow *row, const RowVersion *old, const LakeBytes *other)
 {
@@ -173,6 +200,11 @@ require_same_id(const MergedRow *row, const RowVersion *old, const LakeBytes *ot
 		change->keeps_ids = false;
 }
 
+/*
+ * Merges the insertion of a row.  If the key is taken, an equal row counts as present, and any
+ * other one conflicts.  A free key conflicts only if an earlier step has found it changed by
+ * others.
+ */
 static void
 merge_insert(MergedRow *row, const RowVersion *new)
 {
@@ -185,18 +217,27 @@ merge_insert(MergedRow *row, const RowVersion *new)
 		take_version(row, new);
 }
 
+/* In a revert, are the reverted commits known to have written the row as it is now? */
 static bool
 is_written(const MergedRow *row)
 {
 	const RowVersion *current = row->current;
 
-	/* Any other origin is a row that a later one of the commits has deleted. */
+	/*
+	 * Any origin other than the current row was restored by an earlier step,
+	 * because a later one of the reverted commits had deleted it.
+	 */
 	return !row->is_touched && (row->origin != current ||
 								row->merge->is_written(row->merge, current->rows,
 													   current->position));
 }
 
-/* Equal values do not suffice for a revert, because a later load may have written the row again. */
+/*
+ * Decides whether a step deletes an existing row, and records a conflict if others have changed it.
+ *
+ * A cherry-pick deletes a row that equals the old one.  That does not suffice for a revert, because
+ * a later load may have written the row again, unless the user has asked for RESOLVE_MATCH.
+ */
 static bool
 may_delete(MergedRow *row, const RowVersion *old)
 {
@@ -212,6 +253,7 @@ may_delete(MergedRow *row, const RowVersion *old)
 	return true;
 }
 
+/* Merges the deletion of a row.  If it is gone already, that is no conflict. */
 static void
 merge_delete(MergedRow *row, const RowVersion *old)
 {
@@ -223,6 +265,11 @@ merge_delete(MergedRow *row, const RowVersion *old)
 		take_version(row, NULL);
 }
 
+/*
+ * Merges an update from "old" to "new", column by column.  A column takes the new value if others
+ * have left it alone.  If both sides have changed it differently, the row conflicts.  So does an
+ * effective update of a row that others have deleted.
+ */
 static void
 merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 {
@@ -238,7 +285,7 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 			return;
 		take_version(row, new);
 
-		/* The row may live on under another key, with its id. */
+		/* Clear the row id, which may live on under another key. */
 		row->cells[change->columns.count].len = 0;
 		return;
 	}
@@ -268,13 +315,16 @@ merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	if (disputes_any)
 		(void) resolve_conflict(row, old, new);
 
-	/* Another engine can change a generated column alone. */
+	/*
+	 * If no compared column differs, take all new values, because another
+	 * engine can change a generated column alone.
+	 */
 	if (!takes_any && !keeps_any && bms_is_empty(new->missing))
 		memcpy(row->cells, new->cells, change->columns.count * sizeof(LakeBytes));
 	row->is_combined |= takes_any && keeps_any;
 }
 
-/* Either version is NULL if it lacks the key. */
+/* Merges an update, deletion or insertion.  A version is NULL if it lacks the key. */
 static void
 merge_change(MergedRow *row, const RowVersion *old, const RowVersion *new)
 {
@@ -286,7 +336,10 @@ merge_change(MergedRow *row, const RowVersion *old, const RowVersion *new)
 		merge_insert(row, new);
 }
 
-/* Returns the columns that others have changed, which are all if they inserted or deleted. */
+/*
+ * Returns the columns in which others have changed the row since the version "old".  If they have
+ * inserted or deleted it, those are all columns.
+ */
 static Bitmapset *
 find_disputed(const MergedRow *row, const RowVersion *old)
 {
@@ -303,7 +356,10 @@ find_disputed(const MergedRow *row, const RowVersion *old)
 	return columns;
 }
 
-/* Does a step start from the version that the previous one has arrived at? */
+/*
+ * Does a step start from the version that the previous one has arrived at?  Either is NULL if it
+ * lacks the key.  Stops keeping row ids if their ids differ.
+ */
 static bool
 continues(const MergedRow *row, const RowVersion *previous, const RowVersion *old)
 {
@@ -314,6 +370,8 @@ continues(const MergedRow *row, const RowVersion *previous, const RowVersion *ol
 }
 
 /*
+ * Applies all steps to one key, whose versions lie from "next" to before "end".
+ *
  * Steps that continue each other are merged as one change, from "old" to "new".  Otherwise the
  * result would depend on whether a commit of other rows happened to lie between them.
  */
@@ -358,7 +416,10 @@ apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 	bms_free(row->disputed);
 }
 
-/* Does a step change the key, and does it identify one row in each version? */
+/*
+ * Can a key's group of versions be merged?  A step must change the key, and the key must identify
+ * one row in each version.  A changed key that does not is added to merge->ambiguous.
+ */
 static bool
 is_mergeable(KeyMerge *merge, const RowVersion *group, int count)
 {
@@ -382,6 +443,7 @@ is_mergeable(KeyMerge *merge, const RowVersion *group, int count)
 	return changing_step >= 0 && !is_ambiguous;
 }
 
+/* Does the merged row equal the current one in all columns, including generated ones? */
 static bool
 is_unchanged(const MergedRow *row)
 {
@@ -393,6 +455,10 @@ is_unchanged(const MergedRow *row)
 	return true;
 }
 
+/*
+ * Merges one key, starting from its current row.  If the result differs from that, adds the removal
+ * of the current row and the merged row to the change, as far as they exist.
+ */
 static void
 merge_key(MergedRow *row, const RowVersion *group, int count)
 {
@@ -405,7 +471,9 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 	}
 	apply_steps(row, group, group + count);
 
-	/* The steps say nothing about the columns that their commits lacked. */
+	/*
+	 * Keep the current values of the columns that the steps' commits lacked.
+	 */
 	if (row->current != NULL)
 	{
 		for (int i = -1; (i = bms_next_member(merge->change->unseen, i)) >= 0;)
@@ -425,7 +493,10 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 
 /* ---- all keys ---- */
 
-/* Returns rows that the current version has gained, including all with the keys of a set. */
+/*
+ * Returns rows that the current version has gained since the base of the last step.  They include
+ * all such rows that have a key of the set, and may include others.
+ */
 static RowSet *
 find_gained(const KeyMerge *merge, const RowSet *keys)
 {
@@ -440,8 +511,8 @@ find_gained(const KeyMerge *merge, const RowSet *keys)
 
 /*
  * Applies a single step to the keys that the current version has left alone, without reading their
- * values.  "live" has the old rows that are still at their positions.  Reduces the step to the
- * other keys, and returns their current rows.
+ * other columns.  "live" has the old rows that are still at their positions.  Reduces the step to
+ * the remaining keys, which are contested, and returns their current rows.
  */
 static RowSet *
 apply_uncontested(const KeyMerge *merge, MergeStep *step, RowSet *live)
@@ -464,7 +535,11 @@ apply_uncontested(const KeyMerge *merge, MergeStep *step, RowSet *live)
 	return current;
 }
 
-/* Returns current rows, including all that have a key which is left to merge. */
+/*
+ * Returns current rows, including all that have a key which is left to merge.  If there is a single
+ * step, and at least half of its old rows are still in place, it first takes the shortcut of
+ * apply_uncontested().
+ */
 static RowSet *
 find_current(const KeyMerge *merge)
 {
@@ -485,6 +560,9 @@ find_current(const KeyMerge *merge)
 }
 
 /*
+ * Reads the keys of base rows that a step has not changed, but that might share a key with one that
+ * it has.  is_mergeable() then finds such a key ambiguous.
+ *
  * Other engines do not enforce keys.  If the base has a second row with a changed key, neither that
  * row nor a copy of it must be taken for the current version of the first.
  */
@@ -510,6 +588,7 @@ add_unchanged(const KeyMerge *merge, RowVersions *versions, const MergeStep *ste
 	row_versions_add(versions, set, moved, VERSIONS_KNOWN_KEYS | VERSIONS_NO_VALUES);
 }
 
+/* Reads the sets of all steps, and then the current rows, into a collection sorted by key. */
 static RowVersions *
 read_versions(const KeyMerge *merge, const RowSet *current)
 {

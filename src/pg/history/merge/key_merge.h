@@ -14,12 +14,13 @@ typedef struct MergeStep
 	RowSet	   *new;			/* rows that only the incoming version has */
 
 	/*
-	 * In a revert, rows whose keys others wrote between this step and the
-	 * previous one
+	 * In a revert, rows whose keys other commits have written between this
+	 * step and the previous one
 	 */
 	RowSet	   *touched;
 } MergeStep;
 
+/* The arguments and results of key_merge() */
 typedef struct KeyMerge
 {
 	RowChange  *change;
@@ -37,7 +38,8 @@ typedef struct KeyMerge
 	RowConflicts conflicts;
 	int64		matched;		/* conflicts that RESOLVE_MATCH has deleted */
 	int64		present;		/* inserted rows that are there already */
-	int64		anticipated;	/* likewise, deletions and changes of cells */
+	int64		anticipated;	/* deletions and changes of cells that are
+								 * there already */
 	uint64		occupied;		/* hash of the rows to insert whose keys are
 								 * taken; 0 if none */
 	RowSet	   *ambiguous;		/* a row for each key that was not merged */

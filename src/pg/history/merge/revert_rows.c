@@ -19,16 +19,18 @@
 #include "table/lineage/copied_rows.h"
 #include "table/lineage/lineage.h"
 
+/* The arguments and the result of revert_rows() */
 typedef struct Reverter
 {
 	const RevertPath *path;
-	const ChangePlan *first;
+	const ChangePlan *first;	/* the files of the first selected commit */
 	ConflictAction action;
 	RowChange  *change;
-	RowKey		key;
+	RowKey		key;			/* see find_key() */
 	RevertedRows result;
 } Reverter;
 
+/* Returns a snapshot, or NULL if it has expired or the id is -1. */
 static const LakeSnapshot *
 find_snapshot(const LakeRelation *relation, int64 id)
 {
@@ -48,6 +50,10 @@ oldest_base(const Reverter *reverter)
 	return find_snapshot(reverter->change->relation, path->commits[last].info.id);
 }
 
+/*
+ * Follows the rows of the selected commits to the head, and adds the commits that have changed some
+ * of them to the blockers.  Unless "wanted" is NULL, only the rows with its keys are followed.
+ */
 static RowOrigins
 trace_rows(Reverter *reverter, RowSet *wanted)
 {
@@ -69,6 +75,7 @@ trace_rows(Reverter *reverter, RowSet *wanted)
 
 /* ---- rows that no key identifies ---- */
 
+/* Do the table and all files of a set have row ids? */
 static bool
 has_row_ids(const RowChange *revert, const RowSet *set)
 {
@@ -98,7 +105,10 @@ can_pair_by_id(const RowChange *revert, const RevertPath *path, RowSet *old)
 	return is_unique;
 }
 
-/* Has a run of selected commits added rows, while it or an earlier run has removed some? */
+/*
+ * Might the selected commits have updated rows?  They might if a run of them has added rows, while
+ * it or an earlier run has removed some.  Only the operations in their summaries are examined.
+ */
 static bool
 may_update_rows(const RevertPath *path)
 {
@@ -118,8 +128,11 @@ may_update_rows(const RevertPath *path)
 }
 
 /*
+ * Takes the old versions of the skipped rows out of the rows to restore.  Returns false if such a
+ * version may remain among them, as it can without a key.
+ *
  * Restoring the old version of a skipped row would duplicate it, or bring back a row that has been
- * erased since.  Returns false if such a version may remain among the rows to restore.
+ * erased since.
  */
 static bool
 withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
@@ -139,7 +152,12 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 	 */
 	row_set_move(change->removals, row_set_semijoin(key, change->removals, withheld), NULL);
 
-	/* A row that was deleted and inserted again has another id. */
+	/*
+	 * A real key finds all old versions.  A row id does not, since a row that
+	 * was deleted and inserted again has another one.  It is enough that each
+	 * skipped row has an old version, or that each remaining old version
+	 * replaces a row.
+	 */
 	if (reverter->key.count > 0 || !may_update_rows(reverter->path))
 		return true;
 	if (row_set_semijoin(key, skipped, withheld)->count == skipped->count)
@@ -148,7 +166,10 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 	return replacing->count == change->additions->count;
 }
 
-/* The changed rows cannot be found, so the old ones can replace them only if they are gone. */
+/*
+ * Can RESOLVE_OVERWRITE restore the old rows without a key?  The versions that later commits have
+ * written cannot be found and removed, so those commits must only have deleted rows.
+ */
 static bool
 may_overwrite(const Reverter *reverter, const RowOrigins *origins)
 {
@@ -160,7 +181,7 @@ may_overwrite(const Reverter *reverter, const RowOrigins *origins)
 	return true;
 }
 
-/* Completes the conflicts with the other versions of the changed rows. */
+/* Completes the conflicts with the current and the incoming versions of the changed rows. */
 static void
 find_versions(const Reverter *reverter, RowConflicts *conflicts)
 {
@@ -173,7 +194,11 @@ find_versions(const Reverter *reverter, RowConflicts *conflicts)
 	conflicts->incoming = row_set_semijoin(conflicts->key, change->additions, conflicts->base);
 }
 
-/* An old version that replaces a row would get another default, such as a new id. */
+/*
+ * Returns a field whose values the revert would lose, or NULL.  That is a field which ADD COLUMN
+ * has filled with a value for each row, such as an id.  An old version that lacks it would get
+ * another value than the row that it replaces.
+ */
 static const LakeField *
 find_lost_field(const Reverter *reverter)
 {
@@ -186,6 +211,14 @@ find_lost_field(const Reverter *reverter)
 									   reverter->result.oldest_id);
 }
 
+/*
+ * Builds the change from traced rows: it removes the written rows that survive, and restores the
+ * removed ones.  A written row that later commits have changed is a conflict, and so is a removed
+ * row that is back already.
+ *
+ * Applies the action to those conflicts.  If that is not safe, sets a reason for refusal in the
+ * result, which the caller must check.
+ */
 static void
 revert_traced(Reverter *reverter, const RowOrigins *origins)
 {
@@ -197,7 +230,10 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	change->removals = origins->surviving;
 	change->additions = origins->removed;
 
-	/* Another engine may have brought the file or its rows back. */
+	/*
+	 * Do not restore rows that are there already.  Another engine may have
+	 * brought their file back, or undeleted them.
+	 */
 	conflicts->current = row_set_live(change->additions, &change->current);
 	row_set_move(change->additions, conflicts->current, NULL);
 	result->returned = conflicts->current->count;
@@ -211,15 +247,16 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	}
 
 	/*
-	 * The equal rows that a rollback has brought back are older than the
+	 * Look for rows that equal the lost ones, but not after a rollback past
+	 * the range.  The equal rows that it has brought back are older than the
 	 * range.
 	 */
 	if (reverter->action == RESOLVE_MATCH && !reverter->path->is_undone)
 		result->matched = row_change_match(change, oldest_base(reverter), origins->written, lost);
 
 	/*
-	 * A row that was chosen by value may leave another with a restored row's
-	 * id.
+	 * Keep row ids only if no row was chosen by value, which may leave
+	 * another one with a restored row's id.
 	 */
 	change->keeps_ids &= has_row_ids(change, change->additions) && !origins->is_ambiguous &&
 		result->matched == 0;
@@ -227,6 +264,8 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	result->lost_field = find_lost_field(reverter);
 	if (lost->count == 0)
 		return;
+
+	/* Without a key, row ids may relate the versions of a row. */
 	if (conflicts->key.count == 0 && has_row_ids(change, lost) &&
 		has_row_ids(change, change->additions) &&
 		can_pair_by_id(change, reverter->path, change->additions))
@@ -246,6 +285,7 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 
 /* ---- rows with a key ---- */
 
+/* A KeyMerge, with the state of its callback is_written() */
 typedef struct KeyedRevert
 {
 	KeyMerge	merge;
@@ -254,10 +294,11 @@ typedef struct KeyedRevert
 	bool		is_traced;		/* if not, that set may be incomplete */
 } KeyedRevert;
 
- /*
-  * A step must not span ADD COLUMN, or it would take the new values for
-  * changes to undo.
-  */
+/*
+ * Is a commit selected, and not the one in which ADD COLUMN has filled a column?  That one copies
+ * all rows without being a compaction.  A step must not span it, or it would take the new values
+ * for changes to undo.
+ */
 static bool
 is_in_step(const PathCommit *commit)
 {
@@ -266,7 +307,11 @@ is_in_step(const PathCommit *commit)
 		 !strings_equal(snapshot_summary_value(&commit->info, SUMMARY_COPIED_RECORDS), "all"));
 }
 
-/* Returns the inverse of the commits from "first" on, and sets *last to the end of those. */
+/*
+ * Returns the step that undoes the consecutive commits from the index "first" on, and sets *last to
+ * the index of the last one.  If the version before the first has expired, the step has only that
+ * commit.
+ */
 static MergeStep *
 make_step(const Reverter *reverter, int first, int *last)
 {
@@ -320,7 +365,11 @@ find_deleted(const KeyMerge *merge)
 	return all;
 }
 
-/* Follows the rows with some keys, or all for NULL.  Returns the rows that were removed. */
+/*
+ * Follows the written rows that have the keys of "deleted", or all of them for NULL.  Stores the
+ * survivors for is_written(), and adds the others to MergeStep.touched.  Returns the older rows
+ * that the selected commits have removed.
+ */
 static const RowSet *
 trace_deleted(KeyedRevert *revert, RowSet *deleted)
 {
@@ -342,7 +391,10 @@ trace_deleted(KeyedRevert *revert, RowSet *deleted)
 	return origins.removed;
 }
 
-/* KeyMerge.is_written.  The revert of an UPDATE never calls it, and so reads no later commit. */
+/*
+ * Implements KeyMerge.is_written.  Traces the rows only when it first meets one that is not at its
+ * original position.  The revert of an UPDATE never calls it, and so reads no later commit.
+ */
 static bool
 is_written(KeyMerge *merge, const FileRows *rows, uint64 position)
 {
@@ -353,7 +405,10 @@ is_written(KeyMerge *merge, const FileRows *rows, uint64 position)
 	return row_set_has_row(revert->written, rows, position);
 }
 
-/* Prepares for is_written().  Returns true if the revert only has to remove those rows. */
+/*
+ * Finds the written rows that is_written() starts from.  Returns true if removing them is the whole
+ * revert, because there is nothing to restore and no later commit has changed one.
+ */
 static bool
 prepare_deletions(KeyedRevert *revert)
 {
@@ -379,6 +434,10 @@ prepare_deletions(KeyedRevert *revert)
 	return false;
 }
 
+/*
+ * Reverts the rows whose keys key_merge() has left out, because they are null or repeated.  They
+ * are traced like rows without a key, and the result is added to the change.
+ */
 static void
 revert_ambiguous(Reverter *reverter, RowSet *keys)
 {
@@ -399,6 +458,7 @@ revert_ambiguous(Reverter *reverter, RowSet *keys)
 	row_set_add(change->additions, additions);
 }
 
+/* Builds the change for a table with a key, by merging the inverse steps, newest first. */
 static void
 revert_by_key(Reverter *reverter)
 {
@@ -435,7 +495,10 @@ revert_by_key(Reverter *reverter)
 	reverter->result.anticipated = merge->anticipated;
 }
 
-/* A key cannot identify rows that are older than one of its columns. */
+/*
+ * Returns the table's key, or no key if one of its fields is newer than the snapshot oldest_id and
+ * has no initial default.  The older rows would all be null in that field.
+ */
 static RowKey
 find_key(const RowChange *change, int64 oldest_id)
 {
@@ -499,8 +562,8 @@ revert_to_snapshot(PendingTable *table, const LakeSnapshot *target)
 						   table->relation->snapshot, NULL);
 
 	/*
-	 * Rows that were only copied stay, or incremental readers would see them
-	 * again.
+	 * Leave the rows that were only copied in place, or incremental readers
+	 * would see them again.
 	 */
 	compared = palloc(revert->columns.count * sizeof *compared);
 	for (int i = 0; i < revert->columns.count; i++)

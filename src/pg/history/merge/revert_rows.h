@@ -7,6 +7,7 @@
 #include "pg/history/merge/row_change.h"
 #include "table/lineage/revert_path.h"
 
+/* The change that undoes some commits, and what stands in its way */
 typedef struct RevertedRows
 {
 	RowChange  *change;
@@ -14,8 +15,8 @@ typedef struct RevertedRows
 	int64		oldest_id;		/* the oldest version that rows come from */
 	int64		matched;		/* rows removed only because they are equal */
 	int64		returned;		/* removed rows that are back already */
-	uint64		occupied;		/* these two are as in KeyMerge */
-	int64		anticipated;
+	uint64		occupied;		/* see KeyMerge */
+	int64		anticipated;	/* see KeyMerge */
 	List	   *blockers;		/* indexes of commits known to have changed
 								 * rows */
 

@@ -176,7 +176,10 @@ row_key_filter(RowKey key, const RowSet *rows)
 	return unique_keys_filter(list, arena);
 }
 
-/* The base's other rows are accounted for first, so that their copies are no match. */
+/*
+ * Finds current rows that equal the lost ones.  The base's other rows are accounted for first, so
+ * that a copy of one of those is not taken for a match.
+ */
 int64
 row_change_match(RowChange *change, const LakeSnapshot *base, const RowSet *wanted, RowSet *lost)
 {
@@ -228,7 +231,10 @@ find_null(const LakeField *field, const LakeVector *vector, uint32 row)
 	return found;
 }
 
-/* A field may have become required since the rows were removed. */
+/*
+ * Raises an error if a selected row is null in a required field or member.  The field may have
+ * become required since the row was written.
+ */
 static void
 check_not_null(const RowChange *change, const LakeField *field,
 			   const LakeVector *column, const LakeBatch *batch)
@@ -251,7 +257,11 @@ check_not_null(const RowChange *change, const LakeField *field,
 	}
 }
 
-/* The rows that a clone has inserted need ids of this table.  The result borrows nulls. */
+/*
+ * Returns a copy of a vector of row ids, in which those that this table has not yet assigned are
+ * null.  The rows that a clone has inserted need ids of this table, which the commit then assigns.
+ * The result borrows "nulls", which has a byte for each row of the batch.
+ */
 static LakeVector
 without_foreign_ids(const RowChange *change, const LakeVector *ids, const LakeBatch *batch,
 					uint8 *nulls)
@@ -271,9 +281,9 @@ without_foreign_ids(const RowChange *change, const LakeVector *ids, const LakeBa
 }
 
 /*
- * Writes rows with the current schema and partition spec, after computing some columns.  Those that
- * the format generates, and the lineage columns that are not copied, are NULL, so that the commit
- * assigns them.
+ * Checks the selected rows of a batch, and writes them with the current schema and partition spec.
+ * The columns in "computed" are computed first.  Fields that the format generates, and the lineage
+ * columns that are not copied, are written as NULL, so that the commit assigns them.
  */
 static void
 write_batch(const RowChange *change, PendingTable *table, const LakeVector *const *input,
@@ -325,6 +335,7 @@ write_batch(const RowChange *change, PendingTable *table, const LakeVector *cons
 	progress_advance(PROGRESS_ROWS, batch->selected_count);
 }
 
+/* Reads change->additions from their files, and writes them to new ones. */
 static void
 copy_rows(const RowChange *change, PendingTable *table)
 {
@@ -351,6 +362,11 @@ copy_rows(const RowChange *change, PendingTable *table)
 	}
 }
 
+/*
+ * Writes change->merged to new files, and frees its sorter.  Each record begins with a pointer to
+ * the set of columns that its row lacks.  A batch ends where that changes, since columns are
+ * computed for a whole batch.
+ */
 static void
 write_merged_rows(const RowChange *change, PendingTable *table)
 {
@@ -394,7 +410,10 @@ write_merged_rows(const RowChange *change, PendingTable *table)
 	record_sorter_destroy(change->merged.rows);
 }
 
-/* Unlike pending_delete_positions(), this lets later statements read the log. */
+/*
+ * Deletes some positions of a file, one at a time.  Unlike pending_delete_positions(), this lets
+ * later statements read the log.
+ */
 static void
 delete_each_row(PendingTable *table, const ScanTask *task, const LakeBitmap *positions)
 {
@@ -420,7 +439,10 @@ row_change_apply(RowChange *change, PendingTable *table, PendingUse use, bool en
 	Assert(change->columns.has_lineage || !change->keeps_ids);
 	snapshot_files_load(&change->current, change->removals);
 
-	/* Any concurrent equality delete might match a row that we remove. */
+	/*
+	 * If rows are removed, record a read of the whole table, because any
+	 * concurrent equality delete might match one of them.
+	 */
 	read = pending_add_read(table, use, change->removals->count > 0 ? NULL :
 							predicate_constant(lake_current_arena(), false));
 	read->ignores_inserts = intent_replays_history(&table->extent.intent);

@@ -30,6 +30,7 @@ typedef struct MergedRows
 	bool		inserts;		/* has any a key that the table lacks? */
 } MergedRows;
 
+/* The rows to remove from a table's current version, and the rows to add to it */
 typedef struct RowChange
 {
 	const LakeRelation *relation;	/* the current version */
@@ -46,19 +47,21 @@ typedef struct RowChange
 	MergedRows	merged;
 } RowChange;
 
+/* Returns the number of rows that a change adds. */
 static inline int64
 row_change_added(const RowChange *change)
 {
 	return change->additions->count + change->merged.count;
 }
 
+/* Does a change neither remove nor add a row? */
 static inline bool
 row_change_is_empty(const RowChange *change)
 {
 	return change->removals->count + row_change_added(change) == 0;
 }
 
-/* How branch_check() must treat the added rows */
+/* Returns how branch_check() must treat the added rows: can they bring new keys? */
 static inline BranchEntry
 row_change_entry(const RowChange *change)
 {
@@ -87,7 +90,7 @@ extern RowChange *row_change_create(const LakeRelation *relation, const WriteOpt
 /* Returns conflicts that have no rows yet, in the current memory context. */
 extern RowConflicts row_change_no_conflicts(const RowChange *change);
 
-/* Adds the conflicts of other rows. */
+/* Adds the conflicts of other rows to "conflicts", whose "next" must be NULL. */
 extern void row_conflicts_add(RowConflicts *conflicts, const RowConflicts *other);
 
 /*
@@ -96,7 +99,7 @@ extern void row_conflicts_add(RowConflicts *conflicts, const RowConflicts *other
  */
 extern RowKey row_change_key(const RowChange *change);
 
-/* Returns an unseen field that cannot be computed from the others, or NULL. */
+/* Returns a field in change->unseen that is not a generated column, or NULL. */
 extern const LakeField *row_change_unseen_field(const RowChange *change);
 
 /* Returns _row_id as a key, or no key if the table lacks row lineage. */

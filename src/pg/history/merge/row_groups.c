@@ -35,12 +35,14 @@ typedef struct RowRun
 	uint64		position;
 } RowRun;
 
+/* The rows that one of the compared sets has in a file */
 typedef struct GroupFile
 {
-	int			set;
+	int			set;			/* its index among those sets */
 	const FileRows *rows;
 } GroupFile;
 
+/* The sorted digests of all rows, and the group that was read last */
 struct RowGroups
 {
 	MemoryContext context;
@@ -58,6 +60,7 @@ struct RowGroups
 	RowRun	   *next_run;		/* the first that has not been taken */
 };
 
+/* A row's address, and the digest of its compared fields */
 typedef struct DigestedRow
 {
 	RowDigest	digest;
@@ -65,7 +68,7 @@ typedef struct DigestedRow
 	int64		number;			/* among the rows of its cursor */
 } DigestedRow;
 
- /* The values that the rows of interest have in the first field */
+/* A Bloom filter of the values that the rows of interest have in the first field */
 typedef struct Screen
 {
 	int			needed;			/* the number of sets with such rows */
@@ -73,7 +76,7 @@ typedef struct Screen
 	DigestFilter filter;
 } Screen;
 
- /* Iterates over the rows of some of RowGroups.files */
+/* An iterator over the digested rows of some of RowGroups.files */
 typedef struct DigestCursor
 {
 	RowGroups  *groups;
@@ -89,9 +92,9 @@ typedef struct DigestCursor
 	int64		count;			/* of the rows returned */
 } DigestCursor;
 
- /* ---- reading ---- */
+/* ---- reading ---- */
 
- /* Returns a cursor over the sets from first_set to before end_set. */
+/* Returns a cursor over the sets from first_set to before end_set. */
 static DigestCursor
 begin_cursor(RowGroups *groups, int first_set, int end_set)
 {
@@ -111,8 +114,11 @@ begin_cursor(RowGroups *groups, int first_set, int end_set)
 }
 
 /*
- * Can the batch have a row of interest?  Compaction keeps the rows of a commit together, so most
- * pages of a large file's other columns need not be read.
+ * Can the cursor's batch have a row of interest, judging by its first field?  A batch of a needed
+ * set always passes, and adds its values to the screen.
+ *
+ * Compaction keeps the rows of a commit together, so most pages of a large file's other columns
+ * need not be read.
  */
 static bool
 passes_screen(DigestCursor *cursor)
@@ -133,6 +139,7 @@ passes_screen(DigestCursor *cursor)
 	return is_needed;
 }
 
+/* Reads the next batch, opening further files as needed.  Returns false after the last. */
 static bool
 read_batch(DigestCursor *cursor)
 {
@@ -148,6 +155,7 @@ read_batch(DigestCursor *cursor)
 	return true;
 }
 
+/* Digests the next batch that passes the screen.  Returns false if there is none. */
 static bool
 next_batch(DigestCursor *cursor)
 {
@@ -166,6 +174,7 @@ next_batch(DigestCursor *cursor)
 	return true;
 }
 
+/* Fetches the cursor's next row.  Returns false at the end. */
 static inline bool
 next_row(DigestCursor *cursor, DigestedRow *row)
 {
@@ -183,6 +192,7 @@ next_row(DigestCursor *cursor, DigestedRow *row)
 
 /* ---- sorting ---- */
 
+/* Creates a RowGroups in its own memory context, and lists the sets' files without reading them. */
 static RowGroups *
 create_groups(RowSet *const *sets, int count, const LakeField **fields, int field_count)
 {
@@ -213,6 +223,7 @@ create_groups(RowSet *const *sets, int count, const LakeField **fields, int fiel
 	return groups;
 }
 
+/* Adds a row to the sorter, which orders it by its digest and then by its set. */
 static void
 sort_row(RowGroups *groups, const DigestedRow *row)
 {
@@ -249,8 +260,9 @@ sort_filtered(RowGroups *groups, int needed, int64 needed_rows)
 }
 
 /*
- * Reads two sets side by side.  A row that equals a recent one of the other set goes to "paired",
- * as does its partner, and the two are then aligned.  The rest are sorted.
+ * Reads two sets side by side.  If a row equals a recent one of the other set, each goes to its
+ * set's entry of "paired", and the cursors are aligned on that pair.  The remaining rows are
+ * sorted.  A copy keeps the order of its rows, so this pairs most of them without a sort.
  */
 static void
 pair_neighbors(RowGroups *groups, RowSet *const *paired)

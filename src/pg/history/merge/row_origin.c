@@ -28,6 +28,7 @@
 /* Reading this much costs about as much as following our rows through one small compaction. */
 #define BYTES_PER_COMPACTION (INT64CONST(64) << 10)
 
+/* The state of row_origins_trace() between two commits */
 typedef struct Tracker
 {
 	MemoryContext context;
@@ -35,12 +36,12 @@ typedef struct Tracker
 	const RowColumns *columns;
 	const RevertPath *path;
 	RowSet	   *own;			/* our rows after the latest commit */
-	RowSet	   *twins;
+	RowSet	   *twins;			/* rows that cannot be told from ours */
 	bool	   *has_revived;	/* by commit: did it bring back our rows? */
 	RowOrigins	result;
 } Tracker;
 
- /* The kinds of rows that a commit changes, in the order of grouping */
+/* The kinds of rows that a commit changes, in the order of grouping */
 enum
 {
 	REMOVED_OWN,
@@ -50,7 +51,7 @@ enum
 	ROW_KINDS
 };
 
- /* Removed rows and their copies */
+/* Removed rows and their copies */
 typedef struct Copies
 {
 	RowSet	   *originals;
@@ -59,7 +60,7 @@ typedef struct Copies
 	RowSet	   *twins;
 } Copies;
 
- /* The work on one commit */
+/* The work on one commit */
 typedef struct Step
 {
 	int			index;			/* in the path */
@@ -69,12 +70,13 @@ typedef struct Step
 	CopiedRows	copied;
 	bool		has_ids;		/* do all of its files have row ids? */
 	int			value_count;
-	const LakeField **values;	/* to compare, followed by _row_id */
+	const LakeField **values;	/* fields to compare, followed by _row_id */
 	RowSet	   *rows[ROW_KINDS];	/* that are not yet explained */
 	RowSet	   *own;			/* see Copies */
 	RowSet	   *twins;
 } Step;
 
+/* Returns a snapshot of the table.  Raises an error if it has expired. */
 static const LakeSnapshot *
 find_snapshot(const Tracker *tracker, int64 id)
 {
@@ -132,7 +134,10 @@ find_copies(const Step *step, RowSet **sets, const LakeField **fields, int field
 	return found;
 }
 
-/* sources are the step's rows that may have been copied. */
+/*
+ * Records that the commit has copied the rows in "found".  They leave the step's unexplained rows,
+ * and also "sources", the candidates for a further search.
+ */
 static void
 accept_copies(Step *step, RowSet **sources, const Copies *found)
 {
@@ -169,6 +174,10 @@ find_deleted(const Step *step, const CopiedRows *copied)
 	return deleted;
 }
 
+/*
+ * Is a search for copies worthwhile?  There must be added rows, and removed ones that concern us:
+ * ours and their twins, or any if the commit is in the range.
+ */
 static bool
 needs_copies(const Step *step, RowSet **sources)
 {
@@ -205,7 +214,10 @@ follow_copies(Tracker *tracker, Step *step)
 			row_set_move(sources[kind], deleted, NULL);
 	}
 
-	/* An update keeps the row id, but changes the sequence number. */
+	/*
+	 * First compare the two lineage columns.  A copy keeps both, while an
+	 * update keeps the row id but changes the sequence number.
+	 */
 	if (step->has_ids && copied.count != 0 && needs_copies(step, sources))
 	{
 		found = find_copies(step, sources, &tracker->columns->fields[tracker->columns->count], 2,
@@ -215,7 +227,7 @@ follow_copies(Tracker *tracker, Step *step)
 			copied.count = Max(copied.count - found.copies->count, 0);
 	}
 
-	/* Not every writer preserves row ids. */
+	/* Then compare values, since not every writer preserves row ids. */
 	if (copied.count == 0 || !needs_copies(step, sources))
 		return;
 	if (copied.count == COPIED_UNKNOWN && !is_trusted && !copied.has_steps)
@@ -264,7 +276,7 @@ find_revivable(const Tracker *tracker, const PathCommit *commit)
 	return rows;
 }
 
-/* Finds the copies that a revert has made of lost rows. */
+/* Finds the copies that a revert has made of lost rows, which are then ours again. */
 static void
 follow_restored(Tracker *tracker, Step *step, RowSet *revivable)
 {
@@ -283,7 +295,10 @@ follow_restored(Tracker *tracker, Step *step, RowSet *revivable)
 	}
 }
 
-/* Finds deleted rows whose files have been added again, as by a cherry-pick or rollback. */
+/*
+ * Finds deleted rows whose files have been added again, as by a cherry-pick or rollback.  A lost
+ * row is then ours again.  If the range brings back a row that it has removed, the two cancel out.
+ */
 static void
 follow_readded(Tracker *tracker, Step *step)
 {
@@ -303,7 +318,11 @@ follow_readded(Tracker *tracker, Step *step)
 
 /* ---- one commit ---- */
 
-/* Decides who owned the deleted rows that had twins. */
+/*
+ * Decides who owned the deleted rows that had twins.  Normally, a deleted twin counts against an
+ * equal row of ours, which is then lost.  But a revert that cannot have removed our rows must have
+ * meant the twins, so a surviving twin takes the place of a deleted row of ours.
+ */
 static void
 resolve_twins(Tracker *tracker, Step *step)
 {
@@ -368,7 +387,10 @@ choose_values(const Tracker *tracker, Step *step, const LakeSnapshot *base)
 	step->values[step->value_count] = columns->has_lineage ? columns->fields[columns->count] : NULL;
 }
 
-/* base is the snapshot that the commit changed, or NULL. */
+/*
+ * Collects the rows that a commit has added and removed, by kind, and takes the removed ones out of
+ * the tracker.  base is the snapshot that the commit changed, or NULL.
+ */
 static void
 begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 {
@@ -397,7 +419,10 @@ begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 	choose_values(tracker, step, base);
 }
 
-/* Records the rows that remain unexplained as inserted and deleted. */
+/*
+ * Records the rows that remain unexplained as inserted and deleted.  A row that the range inserts
+ * becomes ours.  A row of ours that any other commit deletes is lost.
+ */
 static void
 end_step(Tracker *tracker, Step *step)
 {
@@ -464,9 +489,9 @@ follow_commit(Tracker *tracker, StepWindow *window, int index, const PathCommit 
 	begin_step(tracker, &step, base);
 
 	/*
-	 * If this commit has been reverted, our rows are gone again.  That may
-	 * not show, because a revert leaves in place whatever it takes for a
-	 * copy.
+	 * Look for rows of ours that return, unless this commit may have been
+	 * reverted.  They would then be gone again, and that may not show,
+	 * because a revert leaves in place whatever it takes for a copy.
 	 */
 	if (!commit->may_be_reverted || step.copied.count == 0)
 	{
@@ -516,7 +541,10 @@ prefetch_commits(LakeArena *arena, const Tracker *tracker, const RevertPath *pat
 
 /* ---- several commits at once ---- */
 
-/* Commits that removed no rows can only have copied ours, so together they act as a compaction. */
+/*
+ * Returns a made-up compaction that leads from before the commit "first" to after "last".  If those
+ * commits have removed no rows, they can only have copied ours, and so can be followed as one.
+ */
 static PathCommit
 combine_commits(const Tracker *tracker, int first, int last)
 {
@@ -529,6 +557,7 @@ combine_commits(const Tracker *tracker, int first, int last)
 	return combined;
 }
 
+/* Returns the files that a commit has changed, in arena. */
 static const ChangePlan *
 plan_commit(LakeArena *arena, const Tracker *tracker, const PathCommit *commit)
 {
@@ -539,7 +568,7 @@ plan_commit(LakeArena *arena, const Tracker *tracker, const PathCommit *commit)
 							  find_snapshot(tracker, commit->info.id), NULL);
 }
 
-/* Is it a later append or compaction, or a collapsed segment of those? */
+/* Is a commit an unselected append or compaction, or a collapsed segment of those? */
 static bool
 keeps_rows(const PathCommit *commit)
 {
@@ -549,6 +578,7 @@ keeps_rows(const PathCommit *commit)
 		 snapshot_has_operation(&commit->info, "replace"));
 }
 
+/* Does a commit keep all rows, but possibly move them to other files? */
 static bool
 may_compact(const PathCommit *commit)
 {
@@ -571,9 +601,9 @@ last_compaction(const RevertPath *path, int first, int last)
 }
 
 /*
- * Maintenance copies the newest rows again and again until their file has grown, so we try to
- * follow a series of compactions in one step.  Returns false, and leaves the tracker as it was, if
- * that would read too much or is not conclusive: single steps may tell equal rows apart.
+ * Tries to follow a series of appends and compactions in one step, because maintenance copies the
+ * newest rows again and again until their file has grown.  Returns false, and leaves the tracker as
+ * it was, if that would read too much or is not conclusive: single steps may tell equal rows apart.
  */
 static bool
 follow_compactions(Tracker *tracker, StepWindow *window, int first, int last)
@@ -615,7 +645,7 @@ follow_compactions(Tracker *tracker, StepWindow *window, int first, int last)
 
 /* ---- collapsed history segments ---- */
 
-/* Follows each commit of one. */
+/* Opens the history segment at an index of the path, and follows each of its commits. */
 static void
 follow_inside(LakeArena *arena, Tracker *tracker, int index)
 {
@@ -636,7 +666,11 @@ follow_inside(LakeArena *arena, Tracker *tracker, int index)
 	step_window_destroy(window);
 }
 
-/* Bisects consecutive ones, since few of them touch our files. */
+/*
+ * Follows our rows through consecutive history segments.  They are skipped if they leave our files
+ * alone, and taken as one compaction if they are small and remove no rows.  Otherwise we bisect
+ * them, since few segments touch our files, and opening one is expensive.
+ */
 static void
 follow_segments(Tracker *tracker, int first, int last)
 {
@@ -671,6 +705,10 @@ follow_segments(Tracker *tracker, int first, int last)
 
 /* ---- the whole path ---- */
 
+/*
+ * Follows our rows through the commits from "first" to "last", except for those that were rolled
+ * back.  first_plan lists the files that the first one changed, or is NULL.
+ */
 static void
 follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_plan)
 {
@@ -707,7 +745,7 @@ follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_pl
 	step_window_destroy(window);
 }
 
-/* Stops following those of our rows that the head has in the same place. */
+/* Moves those of our rows that the head has in the same place to the surviving ones. */
 static void
 settle_rows(Tracker *tracker, SnapshotFiles *head_files)
 {

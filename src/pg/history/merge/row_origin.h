@@ -7,6 +7,7 @@
 #include "pg/history/merge/row_set.h"
 #include "table/lineage/revert_path.h"
 
+/* What the selected commits, "the range", did to rows, and what later commits made of that */
 typedef struct RowOrigins
 {
 	RowSet	   *written;		/* by the range, and not removed by it */
@@ -18,8 +19,8 @@ typedef struct RowOrigins
 	 * deleted, or may have; or NULL.
 	 */
 	RowSet	  **lost;
-	bool	   *may_have_copied;	/* by commit: its summary leaves that
-									 * open? */
+	bool	   *may_have_copied;	/* by commit: might it only have copied
+									 * lost rows? */
 	bool		is_ambiguous;	/* was a row chosen from several equal ones? */
 
 	/* By commit: might it have written new versions of the lost rows? */

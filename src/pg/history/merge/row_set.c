@@ -75,7 +75,10 @@ row_set_has_ids(const RowSet *set)
 	return true;
 }
 
-/* A file that is read on its own need not have been declared. */
+/*
+ * Begins to read a task, and checks its number of rows.  Unless the caller has declared the task
+ * for prefetching, it is declared here, together with "other", another version of its file or NULL.
+ */
 static void
 begin_task(TaskReader *reader, const ScanTask *task, const ScanTask *other)
 {
@@ -85,6 +88,7 @@ begin_task(TaskReader *reader, const ScanTask *task, const ScanTask *other)
 	task_reader_check_count(reader);
 }
 
+/* Begins to read those rows of a file that belong to a set. */
 static void
 begin_file(TaskReader *reader, const FileRows *rows)
 {
@@ -93,6 +97,7 @@ begin_file(TaskReader *reader, const FileRows *rows)
 		task_reader_select(reader, rows->positions);
 }
 
+/* Creates a task reader for a RowReader's fields, or for their counterparts in the source. */
 static TaskReader *
 create_reader(const RowReader *reader, const RowSetSource *source)
 {
@@ -128,7 +133,10 @@ row_reader_begin(RowReader *reader, const FileRows *rows)
 	return reader->task_reader;
 }
 
-/* Returns the entry for adding rows of a task, whose row_set_key() is key. */
+/*
+ * Returns a set's entry for the file of a task, creating it if necessary, so that the caller can
+ * add rows.  key is the task's row_set_key().
+ */
 static FileRows *
 enter_file(RowSet *set, const RowSetSource *source, const ScanTask *task, LakeBytes key)
 {
@@ -148,7 +156,10 @@ enter_file(RowSet *set, const RowSetSource *source, const ScanTask *task, LakeBy
 		file->positions = bitmap_create(set->arena);
 	}
 
-	/* Rows from different versions of a file must all be live in its task. */
+	/*
+	 * Rows from different versions of a file must all be live in the entry's
+	 * task, so we use a copy of the task that has no deletes.
+	 */
 	if (file->task != task && file->task->delete_count > 0)
 	{
 		ScanTask   *undeleted = lake_alloc(set->source->arena, sizeof *undeleted);
@@ -160,6 +171,7 @@ enter_file(RowSet *set, const RowSetSource *source, const ScanTask *task, LakeBy
 	return file;
 }
 
+/* Sets the number of rows in one file of a set, and adjusts the set's total. */
 static void
 set_count(RowSet *set, FileRows *file, int64 count)
 {
@@ -180,7 +192,7 @@ row_set_add_row(RowSet *set, const FileRows *rows, uint64 position)
 	set_count(set, file, file->count + 1);
 }
 
-/* positions is NULL for the whole file. */
+/* Adds some positions of a file to a set, or the whole file if positions is NULL. */
 static void
 add_rows(RowSet *set, const RowSetSource *source, const ScanTask *task, LakeBytes key,
 		 const LakeBitmap *positions)
@@ -256,6 +268,7 @@ read_positions(const RowSetSource *source, const ScanTask *task, const ScanTask 
 	return collect_positions(source->reader);
 }
 
+/* Has a commit added or removed all rows of a file?  Their positions then need not be read. */
 static bool
 is_whole(const ChangedFile *file)
 {
@@ -297,6 +310,8 @@ row_set_add_difference(RowSet *removed, RowSet *added, const LakeSnapshot *befor
 
 	if (filter != NULL)
 		source.reader = scan_reader_create(scratch, relation, NULL, 0, filter);
+
+	/* Prefetch the files that the second loop will read. */
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];
@@ -332,7 +347,10 @@ row_set_add_live(RowSet *set, const FileRows *rows, const ScanTask *task)
 	add_rows(set, set->source, task, rows->key, positions);
 }
 
-/* Keeps the rows of a file that are not in "which", and returns the others. */
+/*
+ * Removes the positions in "which" from a file's entry, and returns those that it had.  The caller
+ * must update the count.
+ */
 static LakeBitmap *
 split_file(RowSet *set, FileRows *file, const LakeBitmap *which)
 {
@@ -364,6 +382,8 @@ void
 row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 {
 	Assert(set != which && set != target);
+
+	/* Prefetch the whole files whose positions split_file() must read. */
 	for (const FileRows *other = which->files; other != NULL; other = other->next)
 	{
 		const FileRows *file = bytes_map_find(&set->by_path, other->key);

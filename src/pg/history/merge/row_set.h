@@ -30,14 +30,15 @@ typedef struct RowSetSource
 	TaskDifference *difference;
 
 	/*
-	 * If this is not the table that is being changed, the schema of that, and
-	 * the counterparts of its fields in this one.  Otherwise NULL.
+	 * If the relation is not the table that is being changed, as in the merge
+	 * of a clone: the schema of that table, and for each of its fields the
+	 * counterpart in the relation.  Otherwise NULL.
 	 */
 	const LakeSchema *target_schema;
 	const LakeField *counterparts;
 } RowSetSource;
 
-/* A row is identified by its path and position.  Sets share no bitmaps. */
+/* A set of rows, each identified by its file's path and its position.  Sets share no bitmaps. */
 typedef struct RowSet
 {
 	LakeArena  *arena;
@@ -71,7 +72,7 @@ extern RowSet *row_set_create(const RowSetSource *source);
 /* Returns a copy of a set, in the current memory context. */
 extern RowSet *row_set_copy(const RowSet *set);
 
-/* Likewise returns the rows of two sets, with the source of the first. */
+/* Returns the rows of two sets, with the source of the first, in the current memory context. */
 extern RowSet *row_set_union(const RowSet *set, const RowSet *other);
 
 /* Does the set have this row of a file of another set? */
@@ -83,7 +84,7 @@ extern bool row_set_has_file(const RowSet *set, const ScanTask *task);
 /* Do all files of the set have row ids? */
 extern bool row_set_has_ids(const RowSet *set);
 
-/* Reads some top-level fields of the files of sets.  Set the first four members. */
+/* A reader of some top-level fields of the files of sets.  Set the first four members. */
 typedef struct RowReader
 {
 	LakeArena  *arena;
@@ -106,7 +107,7 @@ extern void row_set_declare_changes(const RowSetSource *source, const ChangePlan
 /* Adds the rows that a commit added to or removed from a file. */
 extern void row_set_add_changed(RowSet *set, const ChangedFile *file);
 
-/* Likewise, for a commit to the table of another source. */
+/* Like row_set_add_changed(), for a commit to the table of another source. */
 extern void row_set_add_changed_in(RowSet *set, const ChangedFile *file,
 								   const RowSetSource *source);
 

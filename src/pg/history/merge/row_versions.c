@@ -22,7 +22,7 @@
 
 #define MAX_SORT_BYTES	((Size) 64 << 20)
 
-/* Precedes the cells in a record of the sorter */
+/* The start of a record in the sorter.  The cells follow it. */
 typedef struct VersionHeader
 {
 	uint64		position;
@@ -30,12 +30,14 @@ typedef struct VersionHeader
 	int32		width;			/* number of cells */
 } VersionHeader;
 
+/* How the cells of one column are compared */
 typedef struct VersionColumn
 {
 	RowDigester *digester;		/* NULL if the bytes are compared */
 	RowDigest  *digests;		/* of the selected rows of the batch */
 } VersionColumn;
 
+/* The sorter, with the state for filling it and for reading it back */
 struct RowVersions
 {
 	LakeArena  *arena;
@@ -68,6 +70,10 @@ struct RowVersions
 	LakeBytes	next_record;
 };
 
+/*
+ * Creates a digester for each column whose equal values can have different bytes, and finds the
+ * columns of the key.
+ */
 static void
 prepare_columns(RowVersions *versions)
 {
@@ -127,7 +133,10 @@ row_versions_create(RowChange *change, RowKey key, int64 key_count)
 
 /* ---- reading ---- */
 
-/* Fills versions->selection with the rows to sort, and returns their number. */
+/*
+ * Fills versions->selection with the rows to sort, and returns their number.  With adds_keys, those
+ * are all rows, and their keys become known.  Otherwise they are the rows whose keys may be known.
+ */
 static uint32
 select_rows(RowVersions *versions, const LakeBatch *batch, bool adds_keys)
 {
@@ -149,7 +158,10 @@ select_rows(RowVersions *versions, const LakeBatch *batch, bool adds_keys)
 	return count;
 }
 
-/* A key with a null is replaced by the row's address, after a byte that begins no other key. */
+/*
+ * Returns a row's sort key, which is valid until the next call.  A key with a null equals no other,
+ * so it is replaced by the row's address, after a byte that begins no other key.
+ */
 static LakeBytes
 encode_key(RowVersions *versions, uint32 row, const VersionHeader *header)
 {
@@ -163,6 +175,7 @@ encode_key(RowVersions *versions, uint32 row, const VersionHeader *header)
 	return (LakeBytes) {out->data, out->len};
 }
 
+/* Adds a record to the sorter for each wanted row of a batch.  See row_versions_add() for flags. */
 static void
 sort_batch(RowVersions *versions, const LakeBatch *batch, int flags)
 {
@@ -229,13 +242,17 @@ row_versions_add(RowVersions *versions, int set, const RowSet *rows, int flags)
 
 /* ---- groups ---- */
 
+/* Returns the number of bytes that follow the packed value in a column's cells. */
 static inline size_t
 digest_size(const RowVersions *versions, int column)
 {
 	return versions->columns[column].digester != NULL ? sizeof(RowDigest) : 0;
 }
 
-/* Most cells and keys have a few bytes, for which a call costs more than the work. */
+/*
+ * Appends bytes like buffer_append(), but inline.  Most cells and keys have a few bytes, for which
+ * a call costs more than the work.
+ */
 static inline void
 append_short(LakeBuffer *out, const void *data, size_t length)
 {
@@ -245,6 +262,7 @@ append_short(LakeBuffer *out, const void *data, size_t length)
 	out->len += length;
 }
 
+/* Are two byte strings equal?  Compares short ones without a call. */
 static inline bool
 equals_short(LakeBytes a, LakeBytes b)
 {
@@ -258,7 +276,11 @@ equals_short(LakeBytes a, LakeBytes b)
 	return true;
 }
 
-/* Keeping only one row of each set bounds the memory for a key that millions of rows have. */
+/*
+ * Adds a record to the current group.  If that has a row of the same set already, only marks that
+ * row as ambiguous.  Keeping only one row of each set bounds the memory for a key that millions of
+ * rows have.
+ */
 static void
 add_to_group(RowVersions *versions, LakeBytes record)
 {
@@ -277,6 +299,7 @@ add_to_group(RowVersions *versions, LakeBytes record)
 	append_short(&versions->records, record.data, record.len);
 }
 
+/* Finds the cells in the records of the current group, and points its versions at them. */
 static void
 split_records(RowVersions *versions)
 {
@@ -300,6 +323,7 @@ split_records(RowVersions *versions)
 	}
 }
 
+/* Reads the sorter's next record into next_key and next_record.  Returns false at the end. */
 static bool
 fetch_record(RowVersions *versions)
 {
@@ -341,7 +365,10 @@ row_versions_equal(const RowVersions *versions, int column, LakeBytes a, LakeByt
 	return equals_short(a, b);
 }
 
-/* The order of a random key would scatter rows that the table keeps together. */
+/*
+ * Adds a merged row to the change, sorted by the file and position of its origin.  The order of a
+ * random key would scatter rows that the table keeps together.
+ */
 void
 row_versions_emit(RowVersions *versions, const LakeBytes *cells, const RowVersion *origin)
 {

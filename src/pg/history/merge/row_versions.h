@@ -6,13 +6,15 @@
 
 #include "pg/history/merge/row_change.h"
 
+/* Rows from several sets, sorted by their key */
 typedef struct RowVersions RowVersions;
 
 /* What row_versions_add() reads; the flags can be combined. */
 #define VERSIONS_KNOWN_KEYS	0x01	/* may omit rows whose key no earlier set
 									 * has */
-#define VERSIONS_NO_VALUES	0x02
+#define VERSIONS_NO_VALUES	0x02	/* only keys; the cells are not valid */
 
+/* The row that one of the sets has for a key */
 typedef struct RowVersion
 {
 	int			set;			/* as passed to row_versions_add() */

@@ -35,12 +35,14 @@ typedef struct Merger
 	RowSet	   *lost;			/* old rows that have not been found yet */
 } Merger;
 
+/* Removes pairs of equal rows from two sets.  target, unless NULL, gets those of "other". */
 static void
 cancel_equal(const Merger *merger, RowSet *set, RowSet *other, RowSet *target)
 {
 	row_set_cancel(set, other, merger->change->columns.fields, merger->value_count, target);
 }
 
+/* Returns the rows of "set" that have the key of a row of "other". */
 static RowSet *
 with_keys_of(const Merger *merger, RowSet *set, RowSet *other)
 {
@@ -49,7 +51,11 @@ with_keys_of(const Merger *merger, RowSet *set, RowSet *other)
 
 /* ---- the source's changes ---- */
 
-/* Finds the old and new rows of a list of MergeSteps. */
+/*
+ * Starts a merge of a list of MergeSteps.  Their new rows become the additions, and their old rows
+ * become removals if they are still in place, and are lost otherwise.  A row that one step adds and
+ * a later one removes is neither.  uses_ids says whether equal rows must have the same row id.
+ */
 static Merger
 begin_merge(RowChange *change, List *steps, bool uses_ids)
 {
@@ -129,8 +135,8 @@ find_current_rows(Merger *merger)
 		return current;
 
 	/*
-	 * If another engine has repeated a key, "overwrite" must spare its
-	 * unchanged rows.
+	 * Leave out the copies of base rows that the source has not changed.  If
+	 * another engine has repeated a key, "overwrite" must spare those.
 	 */
 	row_set_add_difference(others, NULL, merger->result.base, head, filter);
 	row_set_move(others, merger->old, NULL);
@@ -138,7 +144,11 @@ find_current_rows(Merger *merger)
 	return current;
 }
 
-/* Compares the rows that both sides have changed. */
+/*
+ * Compares the rows that both sides have changed.  An incoming row that equals a current one is
+ * present already, and leaves the additions.  Each key that still has a current or an incoming row
+ * is a conflict.
+ */
 static void
 find_conflicts(Merger *merger, RowSet *current)
 {
@@ -182,7 +192,10 @@ has_inserted_rows(const ThreeWayMerge *merge)
 	return gained->count > 0;
 }
 
-/* Returns false if the ids turn out not to identify the rows. */
+/*
+ * Merges with the row id as the key, and finds the conflicts.  Returns false if the ids turn out
+ * not to identify the rows.
+ */
 static bool
 merge_by_id(Merger *merger, RowIdTrust trust)
 {
@@ -196,9 +209,10 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 		return false;
 
 	/*
-	 * A row with a new id looks deleted, so the source's DELETE would miss
-	 * it. Branches that are older than an upgrade to format version 3 number
-	 * their rows independently, which only the values can show.
+	 * Give up if a lost row that seems deleted may only have got a new id,
+	 * since the source's DELETE would miss it.  Branches that are older than
+	 * an upgrade to format version 3 number their rows independently, which
+	 * only the values can show.
 	 */
 	absent = row_set_copy(merger->lost);
 	row_set_move(absent, with_keys_of(merger, merger->lost, current), NULL);
@@ -219,8 +233,9 @@ merge_by_id(Merger *merger, RowIdTrust trust)
 /* ---- the current version's changes ---- */
 
 /*
- * Has it gained rows that match a filter (NULL for any), or with counts_removed, lost some?  Rows
- * that have been related to an incoming change do not count.
+ * Has the current version gained rows that match a filter (NULL for any), or with counts_removed,
+ * lost some?  Rows that were only copied, or that have been related to an incoming change, do not
+ * count.
  */
 static bool
 has_changed_rows(const ThreeWayMerge *merge, const Predicate *filter, bool counts_removed)
@@ -279,7 +294,10 @@ three_way_violates_reads(const ThreeWayMerge *merge, const char *const *reads, s
 
 /* ---- the merge ---- */
 
-/* These return false if two versions of a row might remain, which only a key rules out. */
+/*
+ * Resolves the conflicts for the current side, by leaving out their incoming rows.  Returns false
+ * if two versions of a row might remain, which only a key rules out.
+ */
 static bool
 skip_conflicts(ThreeWayMerge *merge)
 {
@@ -300,6 +318,10 @@ skip_conflicts(ThreeWayMerge *merge)
 	return !merge->source_inserts || conflicts->incoming->count >= merge->conflicts.count;
 }
 
+/*
+ * Resolves the conflicts for the incoming side, by also removing their current rows.  Returns false
+ * if two versions of a row might remain.
+ */
 static bool
 overwrite_conflicts(ThreeWayMerge *merge)
 {
@@ -309,10 +331,14 @@ overwrite_conflicts(ThreeWayMerge *merge)
 	if (conflicts->key.count == 0)
 		return !has_changed_rows(merge, NULL, false);
 
-	/* So may the current version. */
+	/*
+	 * The current version may have deleted a row and inserted it again, under
+	 * a new id.
+	 */
 	return !merge->current_reloads || conflicts->current->count >= merge->conflicts.count;
 }
 
+/* Applies the action to a merge's conflicts, and sets may_duplicate and lost_field. */
 static ThreeWayMerge
 resolve_conflicts(ThreeWayMerge merge, ConflictAction action)
 {
@@ -324,12 +350,19 @@ resolve_conflicts(ThreeWayMerge merge, ConflictAction action)
 			merge.may_duplicate = !overwrite_conflicts(&merge);
 	}
 
-	/* These rows are replaced as a whole. */
+	/*
+	 * Rows are replaced as a whole here, so an update would lose the values
+	 * of a column that the incoming commits lacked.
+	 */
 	if (merge.change->removals->count > 0 && merge.change->additions->count > 0)
 		merge.lost_field = row_change_unseen_field(merge.change);
 	return merge;
 }
 
+/*
+ * Merges the steps by key.  key_merge() handles the keys that identify one row.  The rows with null
+ * or repeated keys are then merged as a whole, and the two results are combined.
+ */
 static ThreeWayMerge
 merge_by_key(RowChange *change, List *steps, RowKey key, ConflictAction action)
 {
@@ -358,6 +391,10 @@ merge_by_key(RowChange *change, List *steps, RowKey key, ConflictAction action)
 	return result;
 }
 
+/*
+ * Merges rows that nothing identifies.  An equal current row stands in for a lost one, and is
+ * removed instead.  Each row that remains lost is a conflict.
+ */
 static ThreeWayMerge
 merge_by_value(RowChange *change, List *steps)
 {
@@ -380,7 +417,7 @@ merge_by_value(RowChange *change, List *steps)
 	return merger.result;
 }
 
-/* Clears *uses_ids unless all files have row ids. */
+/* Returns a MergeStep for each pair.  Clears *uses_ids unless all files have row ids. */
 static List *
 make_steps(const RowChange *change, const VersionPair *pairs, int count, bool *uses_ids)
 {

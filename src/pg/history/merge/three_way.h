@@ -7,16 +7,17 @@
 #include "data/conflict/pick_plan.h"
 #include "pg/history/merge/row_change.h"
 
+/* The result of three_way_merge() */
 typedef struct ThreeWayMerge
 {
 	RowChange  *change;
-	const LakeSnapshot *base;	/* the last; NULL for the empty table */
+	const LakeSnapshot *base;	/* of the last pair; NULL for the empty table */
 	RowConflicts conflicts;
 	RowSet	   *settled;		/* current rows with the id of a changed row */
 	bool		may_duplicate;	/* can the resolution leave two versions? */
 	int64		present;		/* incoming rows that are there already */
-	const LakeField *lost_field;	/* an unseen one that updated rows may
-									 * lose */
+	const LakeField *lost_field;	/* a field in change->unseen that updated
+									 * rows may lose */
 
 	/*
 	 * Row ids relate only the versions that UPDATE makes.  A side that has
