@@ -39,6 +39,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/graph/history_tree.h"
 
+/* The plan for a Pick, and the change that carries it out */
 typedef struct Picker
 {
 	const Pick *pick;
@@ -48,14 +49,14 @@ typedef struct Picker
 	RowChange  *change;
 	RowKey		key;
 	PickPlan	plan;
-	LAKE_ARRAY(LineageStep) runs;		/* the versions before and after each */
+	LAKE_ARRAY(LineageStep) runs;		/* the versions before and after each run */
 	const Bitmapset *unseen;	/* see RowChange */
 
 	/* Rows that a concurrent commit must not add; NULL for all */
 	const Predicate *condition;
 } Picker;
 
- /* hint may be NULL. */
+/* Raises the error that refuses a pick or merge, with a reason and a hint, which may be NULL. */
 static _Noreturn void
 throw_cannot_pick(const Pick *pick, const char *detail, const char *hint)
 {
@@ -88,7 +89,7 @@ pick_of_runs(const LakeRelation *head, CommitSelection selection, CommitRanges r
 	return pick;
 }
 
-/* Returns the head of a branch, or -1 if it has none. */
+/* Returns the head of a branch, or -1 if it has none.  Raises an error for a tag. */
 static int64
 find_branch(const LakeRelation *head, const char *name)
 {
@@ -126,7 +127,7 @@ pick_of_branch(const LakeRelation *head, const char *branch, const char *into)
 
 /* ---- planning ---- */
 
-/* Prepares to compare rows with those of a snapshot. */
+/* Starts an empty change of a snapshot, with the picker's schema, and finds its key. */
 static void
 begin_change(Picker *picker, const LakeSnapshot *snapshot)
 {
@@ -140,6 +141,7 @@ begin_change(Picker *picker, const LakeSnapshot *snapshot)
 	picker->key = row_change_key(picker->change);
 }
 
+/* Opens the branch that receives the changes, with its columns. */
 static LakeRelation *
 open_target(const Pick *pick)
 {
@@ -150,6 +152,10 @@ open_target(const Pick *pick)
 								strcmp(pick->into, "main") == 0 ? &main_branch : &other);
 }
 
+/*
+ * Asks the table format how to apply one run of commits, and appends its versions to picker->runs.
+ * The plan is in arena.  Raises an error if the history forbids the run.
+ */
 static PickPlan
 plan_run(Picker *picker, LakeArena *arena, CommitRange run)
 {
@@ -174,7 +180,7 @@ plan_run(Picker *picker, LakeArena *arena, CommitRange run)
 	return plan;
 }
 
-/* Adds a later run to the plan. */
+/* Adds a later run to the plan.  Several runs can be applied only by copying rows. */
 static void
 extend_plan(Picker *picker, CommitRange run)
 {
@@ -191,7 +197,10 @@ extend_plan(Picker *picker, CommitRange run)
 	lake_arena_destroy(scratch);
 }
 
-/* The source's files cannot be added again if their rows need more values. */
+/*
+ * Is the source older than a generated column, or one that was filled with a value for each row?
+ * Its files then cannot be added again, because their rows need those values.
+ */
 static bool
 lacks_computed_column(const Picker *picker)
 {
@@ -201,6 +210,7 @@ lacks_computed_column(const Picker *picker)
 									   picker->pick->source_id) != NULL;
 }
 
+/* Plans all runs of a cherry-pick, or the single one of a merge, replacing any earlier plan. */
 static void
 plan_runs(Picker *picker)
 {
@@ -215,7 +225,11 @@ plan_runs(Picker *picker)
 		extend_plan(picker, pick->runs.items[i]);
 }
 
-/* The files of commits that lacked a restored column must not replace those that have it. */
+/*
+ * Plans again, to copy rows, if the commits were made while a column was dropped that has been
+ * restored since.  Their files must not replace those that have its values.  Raises an error if
+ * other commits of the pick may have written the column.
+ */
 static void
 plan_unseen_fields(Picker *picker)
 {
@@ -234,6 +248,10 @@ plan_unseen_fields(Picker *picker)
 	picker->plan.method = PICK_ROWS;
 }
 
+/*
+ * Plans a pick without comparing rows, and chooses the cheapest method that may be correct.  The
+ * comparison can still show that rows must be copied.
+ */
 static Picker
 begin_pick(const Pick *pick, const LakeRelation *target)
 {
@@ -263,8 +281,10 @@ begin_pick(const Pick *pick, const LakeRelation *target)
 }
 
 /*
- * Files that only add rows can conflict only by key or row id.  If the base has expired,
- * the check of the key still rejects conflicts, but it can neither list nor resolve them.
+ * Must the rows be compared with the base?  Always if they are copied, and never in a fast-forward.
+ *
+ * Files that only add rows can conflict only by key or row id.  If the base has expired, the check
+ * of the key still rejects conflicts, but it can neither list nor resolve them.
  */
 static bool
 needs_comparison(const Picker *picker)
@@ -280,7 +300,10 @@ needs_comparison(const Picker *picker)
 	return plan->has_base && picker->write.row_lineage && plan->row_ids == ROW_IDS_REASSIGNED;
 }
 
-/* Returns a snapshot whose rows are to be compared, or NULL for -1. */
+/*
+ * Returns a snapshot whose rows are to be compared, or NULL for -1.  Raises an error if one of its
+ * fields has been converted to another type since.
+ */
 static const LakeSnapshot *
 open_snapshot(const Picker *picker, int64 id)
 {
@@ -298,6 +321,9 @@ open_snapshot(const Picker *picker, int64 id)
 	return table_find_snapshot(lake_current_arena(), target->table, target->store, id);
 }
 
+/*
+ * Runs the three-way merge, which fills picker->change.  Raises an error if the base has expired.
+ */
 static ThreeWayMerge
 compare_rows(const Picker *picker)
 {
@@ -332,7 +358,10 @@ has_applied(const Pick *pick, const LakeRelation *target, const SnapshotInfo *in
 							range.last_id) != NULL;
 }
 
-/* If the target has received the changes, returns both to their state before that. */
+/*
+ * If the target has received the changes already, sets it and the pick back to their state before
+ * that.  lake.conflicts() can then list the conflicts that were resolved.
+ */
 static void
 rewind_pick(Pick *pick, LakeRelation *target)
 {
@@ -376,6 +405,7 @@ pick_find_conflicts(const Pick *request)
 
 /* ---- conflicts ---- */
 
+/* Returns the arguments with which lake.conflicts() lists the conflicts of a pick. */
 static const char *
 conflicts_arguments(const Pick *pick)
 {
@@ -388,6 +418,10 @@ conflicts_arguments(const Pick *pick)
 		psprintf("%s, \"into\" => %s", branch, quote_literal_cstr(name_from_lake(pick->into)));
 }
 
+/*
+ * Should the error about a merge's conflicts advise a primary key?  It should if nothing identifies
+ * the rows, and on_conflict has failed or the changes add rows.
+ */
 static bool
 needs_key(const ThreeWayMerge *merge, ConflictAction action)
 {
@@ -418,6 +452,7 @@ pick_check_lost_field(const ThreeWayMerge *merge)
 				 "lose their values in it.", name_from_lake(merge->lost_field->name));
 }
 
+/* Raises an error if conflicts remain, or if updated rows would lose a column's values. */
 static void
 check_conflicts(const Pick *pick, const ThreeWayMerge *merge)
 {
@@ -446,9 +481,10 @@ check_conflicts(const Pick *pick, const ThreeWayMerge *merge)
 }
 
 /*
- * Without a key, only the conditions show that both sides have inserted the same row, as two
- * upserts do.  Changes that add no rows cannot cause that, and "skip" would be useless for them
- * if the updated versions of the skipped rows counted as new.
+ * Decides whether to validate the statements' conditions.  Without a key, only the conditions show
+ * that both sides have inserted the same row, as two upserts do.  Changes that add no rows cannot
+ * cause that, and "skip" would be useless for them if the updated versions of the skipped rows
+ * counted as new.
  */
 bool
 pick_needs_conditions(const ThreeWayMerge *merge, ConflictAction action, bool is_forced)
@@ -461,6 +497,10 @@ pick_needs_conditions(const ThreeWayMerge *merge, ConflictAction action, bool is
 	return !skips_without_key || merge->change->additions->count > 0;
 }
 
+/*
+ * Raises an error if the statements that made the changes might have had another effect on the
+ * target.  Sets picker->condition, which extends that check to concurrent commits.
+ */
 static void
 check_conditions(Picker *picker, const ThreeWayMerge *merge)
 {
@@ -501,6 +541,9 @@ has_undone(Picker picker, LineageStep commit, int64 snapshot_id)
 }
 
 /*
+ * Refuses a merge if one of the branch's commits has been cherry-picked, and either side has undone
+ * a part of it since.
+ *
  * Suppose that an INSERT of the branch has been cherry-picked, and that one side has then deleted
  * the row.  That side equals the base again, so the merge would silently keep the row.
  */
@@ -530,7 +573,7 @@ check_repeated(const Picker *picker)
 
 /* ---- changing the branch ---- */
 
-/* These return the branch's new head. */
+/* Fast-forwards the branch or adds a commit's files to it, and returns its new head. */
 static int64
 apply_files(const Picker *picker)
 {
@@ -557,6 +600,10 @@ apply_files(const Picker *picker)
 	return restore_change_add(head, &change);
 }
 
+/*
+ * Adds the picker's change to the branch as a new snapshot, and validates the added rows.  Returns
+ * the branch's head, which stays the same if the change is empty.
+ */
 static int64
 apply_rows(const Picker *picker)
 {
@@ -595,7 +642,10 @@ apply_rows(const Picker *picker)
 	return attempt.snapshot_id;
 }
 
-/* No rows have been read, so only the summaries know their numbers. */
+/*
+ * Sets the numbers of added and removed rows from the summaries of the applied commits, or to -1 if
+ * those do not tell.  This is for the methods that copy no rows.
+ */
 static void
 count_summarized_rows(const Picker *picker, TableOutcome *outcome)
 {

@@ -10,13 +10,14 @@
 #include "pg/history/common/selection.h"
 #include "pg/history/merge/three_way.h"
 
+/* A request for a cherry-pick or for the merge of a branch */
 typedef struct Pick
 {
 	const LakeRelation *head;	/* from history_open() */
 	const char *into;			/* the target branch, in UTF-8 */
-	const char *branch;			/* likewise the one to merge, or NULL */
+	const char *branch;			/* the branch to merge, in UTF-8, or NULL */
 	int64		first_id;		/* the oldest commit to pick; -1 in a merge */
-	int64		source_id;		/* the newest */
+	int64		source_id;		/* the newest commit to apply */
 	CommitRanges runs;			/* between those; none in a merge */
 	CommitSelection selection;	/* that led to them */
 	ConflictAction action;
@@ -43,7 +44,7 @@ extern TableOutcome pick_apply(const Pick *pick);
  */
 extern RowConflicts pick_find_conflicts(const Pick *pick);
 
-/* Returns NULL if a merge has resolved its conflicts, or else static advice. */
+/* Returns NULL if a merge has resolved its conflicts, or else a static hint for the error. */
 extern const char *pick_check_conflicts(const ThreeWayMerge *merge, ConflictAction action,
 										bool is_forced);
 
@@ -53,7 +54,10 @@ extern const char *pick_check_lost_field(const ThreeWayMerge *merge);
 #define HINT_LOST_FIELD \
 	"Declare a primary key of other columns, or run the statements that made the changes again."
 
-/* After that, must the conditions of the incoming statements be validated? */
+/*
+ * Must the conditions of the incoming statements be validated, once the conflicts have been
+ * resolved?  See three_way_violates_reads().
+ */
 extern bool pick_needs_conditions(const ThreeWayMerge *merge, ConflictAction action,
 								  bool is_forced);
 

@@ -20,6 +20,7 @@ PG_FUNCTION_INFO_V1(lakefdw_cherrypick_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_publish_changes);
 PG_FUNCTION_INFO_V1(lakefdw_merge_branch);
 
+/* Returns the argument "force", where NULL means false. */
 static bool
 get_force(FunctionCallInfo fcinfo, int argument)
 {
@@ -28,7 +29,10 @@ get_force(FunctionCallInfo fcinfo, int argument)
 
 /* ---- cherry-pick ---- */
 
-/* The append that ends another engine's overwrite or upsert would duplicate its keys. */
+/*
+ * Warns if a pick begins or ends in the middle of a transaction.  Another engine can commit an
+ * overwrite or upsert as two snapshots, and its final append alone would duplicate keys.
+ */
 static void
 warn_if_partial(const Pick *pick)
 {
@@ -66,6 +70,7 @@ warn_if_partial(const Pick *pick)
 	}
 }
 
+/* Cherry-picks the selected commits to main, and returns the function's result row. */
 static Datum
 cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, CommitSelection selection,
 		   ConflictAction action)
@@ -89,6 +94,7 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, CommitSelectio
 	return outcome_row(fcinfo, &outcome);
 }
 
+/* lake.cherrypick_snapshot(): applies the changes of the selected commits to main. */
 Datum
 lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 {
@@ -100,6 +106,7 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 					  restore_conflict_action(fcinfo, 4, RESOLVE_OVERWRITE));
 }
 
+/* Was a snapshot staged under this write-audit-publish ID? */
 static bool
 has_wap_id(const SnapshotInfo *info, const char *wap_id)
 {
@@ -109,8 +116,9 @@ has_wap_id(const SnapshotInfo *info, const char *wap_id)
 }
 
 /*
- * Returns the snapshot with a wap.id in the metadata or segment "file", or else "found", which is
- * that of the other files, or -1.  Raises an error if there are several.
+ * Searches "file", the table's metadata or one of its history segments, for the snapshot with a
+ * wap.id.  "found" is the result for the files searched before, or -1, and is returned if this one
+ * has none.  Raises an error if there are several.
  */
 static int64
 find_staged(const LakeRelation *relation, const LakeTable *file, const char *wap_id, int64 found)
@@ -138,7 +146,7 @@ find_staged(const LakeRelation *relation, const LakeTable *file, const char *wap
 	return found;
 }
 
-/* Cherry-pick the one snapshot staged under a write-audit-publish ID. */
+/* lake.publish_changes(): cherry-picks the one snapshot staged under a write-audit-publish ID. */
 Datum
 lakefdw_publish_changes(PG_FUNCTION_ARGS)
 {
@@ -153,7 +161,10 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 
 	restore_require_chain(relation, "lake.publish_changes()");
 
-	/* A staged snapshot can have been on main, and been rolled back since. */
+	/*
+	 * Search the history segments too.  A staged snapshot can have been on
+	 * main, and been rolled back since.
+	 */
 	segments = table_segments(lake_current_arena(), table, relation->store, PG_INT64_MIN);
 	for (size_t i = 0; i < segments.count; i++)
 	{
@@ -178,7 +189,10 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 
 /* ---- merge ---- */
 
-/* The result becomes the common ancestor, so a later merge sees only newer changes. */
+/*
+ * Moves the merged branch to the result of the merge.  That becomes the common ancestor, so a later
+ * merge sees only newer changes.
+ */
 static void
 move_merged_branch(const Pick *pick, int64 result_id)
 {
@@ -197,6 +211,7 @@ move_merged_branch(const Pick *pick, int64 result_id)
 		(void) restore_change_add(head, &change);
 }
 
+/* lake.merge_branch(): applies a branch's changes to another, and moves both to the result. */
 Datum
 lakefdw_merge_branch(PG_FUNCTION_ARGS)
 {

@@ -1,5 +1,7 @@
 /*
- * The result of a revert, cherry-pick or merge.
+ * Returning the result of a revert, cherry-pick or merge as a row.
+ *
+ * The SQL functions have different result types, each with some of the same columns.
  */
 #include "postgres.h"
 
@@ -26,18 +28,21 @@ outcome_count_rows(TableOutcome *outcome, const RowChange *change)
 	outcome->combined = change->merged.combined;
 }
 
+/* Returns a bigint, or NULL for -1. */
 static NullableDatum
 number_or_null(int64 number)
 {
 	return (NullableDatum) {Int64GetDatum(number), number == -1};
 }
 
+/* Returns a text value, or NULL for a null pointer. */
 static NullableDatum
 text_or_null(const char *string)
 {
 	return (NullableDatum) {string == NULL ? 0 : CStringGetTextDatum(string), string == NULL};
 }
 
+/* Builds a tuple of the function's result type, taking each column from the outcome by name. */
 static HeapTuple
 form_row(FunctionCallInfo fcinfo, const TableOutcome *outcome)
 {

@@ -32,7 +32,7 @@ extern void outcome_count_rows(TableOutcome *outcome, const RowChange *change);
 /* Returns a palloc'd row of the function's result type, whose columns are found by name. */
 extern Datum outcome_row(FunctionCallInfo fcinfo, const TableOutcome *outcome);
 
-/* Adds such a row to the result of InitMaterializedSRF(). */
+/* Adds an outcome as a row to the result of InitMaterializedSRF(). */
 extern void outcome_add(FunctionCallInfo fcinfo, const TableOutcome *outcome);
 
 #endif							/* LAKE_OUTCOME_H */

@@ -1,5 +1,9 @@
 /*
  * Changes of history that bring the rows of an old snapshot to a branch.
+ *
+ * Rollback, revert and cherry-pick share these steps: moving a ref and validating the rows that it
+ * gains, finding fields whose old values can no longer be read, and telling the user about columns
+ * that have been added or dropped since the snapshot.
  */
 #include "postgres.h"
 
@@ -38,7 +42,10 @@ restore_open_version(const LakeRelation *head, const LakeSelector *selector)
 	return relation;
 }
 
-/* A format that stages its rows cannot bring old files back, so their rows are written again. */
+/*
+ * Rolls main back by deleting and inserting the rows in which it differs from a snapshot.  A format
+ * that stages its rows cannot bring old files back.
+ */
 static void
 restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 {
@@ -55,7 +62,10 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	key = primary_key_of(current);
 	revert_to_snapshot(table, relation_resolve(table->relation, &target).snapshot);
 
-	/* A concurrent commit may add the keys of the old rows. */
+	/*
+	 * Have the key checked at COMMIT, since a concurrent commit may add the
+	 * keys of the old rows.
+	 */
 	if (key != NULL)
 		pending_keys_note(table, key, table->relation, NULL, true);
 }
@@ -95,7 +105,10 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 	return result;
 }
 
-/* In a format that otherwise only widens types, REPLACE TABLE can give a field any other one. */
+/*
+ * Would values that were written as the type "from" be misread as the type "to"?  Even in a format
+ * that otherwise only widens types, REPLACE TABLE can give a field any other one.
+ */
 static bool
 is_retyped(const LakeTable *table, const LakeType *from, const LakeType *to)
 {
@@ -204,7 +217,10 @@ restore_conflict_action(FunctionCallInfo fcinfo, int argument, ConflictAction la
 			errhint("Valid values are \"error\", \"skip\" and \"overwrite\"."));
 }
 
-/* In some formats, a rollback has restored the schema. */
+/*
+ * Returns the table's schema, including this transaction's changes.  In some formats, a rollback
+ * has just restored an earlier one.
+ */
 static const LakeSchema *
 latest_schema(const LakeRelation *relation)
 {
@@ -213,7 +229,10 @@ latest_schema(const LakeRelation *relation)
 	return (pending != NULL ? pending->relation : relation)->table->schema;
 }
 
-/* A rollback copies no rows, so it cannot fill them.  branch_check() reports generated columns. */
+/*
+ * Warns of the columns that ADD COLUMN has filled since the snapshot.  A rollback copies no rows,
+ * so it cannot fill them again.  Generated columns are left to branch_check().
+ */
 void
 restore_report_filled_columns(const LakeRelation *relation, int64 snapshot_id)
 {
@@ -268,7 +287,10 @@ restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id, 
 						"empty column list and the option snapshot '%lld'.",
 						(long long) snapshot_id);
 
-	/* The foreign table may never have shown those columns to other roles. */
+	/*
+	 * Only the owner learns the names, since the foreign table may never have
+	 * shown those columns to other roles.
+	 */
 	ereport(NOTICE,
 			errmsg("%s does not restore the dropped columns of foreign table \"%s\"",
 				   action, relation->name),

@@ -9,7 +9,11 @@
 #include "pg/history/merge/row_change.h"
 #include "table/lineage/revert_path.h"
 
-/* Calls history_change_add(), and branch_check() if a branch has moved. */
+/*
+ * Adds a change of a ref to the transaction, as history_change_add() does, and returns the
+ * resulting snapshot id.  If a branch has moved, validates its rows, and raises the errors of
+ * branch_check().  In a format that stages its rows, a rollback of main writes the old rows again.
+ */
 extern int64 restore_change_add(const LakeRelation *relation, const HistoryChange *change);
 
 /*
@@ -49,7 +53,7 @@ extern void restore_report_resolved(int64 snapshot_id);
 extern ConflictAction restore_conflict_action(FunctionCallInfo fcinfo, int argument,
 											  ConflictAction last);
 
-/* Calls revert_path_read() in the current memory context. */
+/* Returns the history of head_id from revert_path_read(), in the current memory context. */
 extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id,
 									 HistoryPeriod period);
 

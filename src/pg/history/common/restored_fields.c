@@ -14,7 +14,10 @@
 #include "pg/util/runtime_pg.h"
 #include "table/lineage/revert_path.h"
 
-/* In a linear history, a rollback always restores the schema together with the rows. */
+/*
+ * Can a table have commits from a time when one of its present fields was dropped?  Not if its
+ * history is linear, because a rollback then always restores the schema together with the rows.
+ */
 static bool
 may_restore_fields(const LakeTable *table)
 {
@@ -34,6 +37,7 @@ schema_of(const LakeTable *table, const SnapshotInfo *info)
 	return NULL;
 }
 
+/* Does a schema, which may be NULL, have this field? */
 static bool
 has_field(const LakeSchema *schema, const LakeField *field)
 {
@@ -60,8 +64,8 @@ field_was_dropped(const LakeRelation *relation, int64 snapshot_id, const LakeFie
 	}
 
 	/*
-	 * Dropping the newest field can reuse the schema from before its
-	 * addition.
+	 * No older schema has the field, but dropping the newest field can reuse
+	 * the schema from before its addition.  So search the ancestors too.
 	 */
 	period = relation_period(relation, snapshot_id, snapshot_id);
 	period.with_earlier = true;
@@ -115,8 +119,8 @@ unseen_fields_find(const LakeRelation *relation, const LineageStep *runs, size_t
 			const LakeSchema *schema = schema_of(table, info);
 
 			/*
-			 * A compaction turns the missing values of earlier commits into
-			 * nulls.
+			 * A compaction writes no values of its own, but it turns the
+			 * missing values of earlier commits into nulls.
 			 */
 			if (has_field(schema, field))
 				is_written |= lacking != NULL || !snapshot_has_operation(info, "replace");

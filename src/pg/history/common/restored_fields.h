@@ -22,7 +22,10 @@ typedef struct UnseenFields
 extern bool field_was_dropped(const LakeRelation *relation, int64 snapshot_id,
 							  const LakeField *field);
 
-/* Examines count runs of commits, oldest first.  A before_id of -1 is the empty table. */
+/*
+ * Returns the fields that were dropped while some of the commits in count runs were made.  The runs
+ * are oldest first, and a before_id of -1 is the empty table.
+ */
 extern UnseenFields unseen_fields_find(const LakeRelation *relation, const LineageStep *runs,
 									   size_t count);
 

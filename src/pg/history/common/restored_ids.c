@@ -1,5 +1,10 @@
 /*
  * Advancing sequences past the ids of restored rows.
+ *
+ * A sequence may have been restarted or created again since those rows were written, and would then
+ * issue their ids a second time.  We search each column that takes its values from a sequence for
+ * the last id that is still ahead of it.  Positions are oriented so that they ascend even if the
+ * sequence descends; see definition/sequences.h.
  */
 #include "postgres.h"
 
@@ -36,12 +41,12 @@ typedef struct IdSearch
 	Form_pg_attribute column;
 	Form_pg_sequence form;
 	int64		previous_id;
-	SequencePosition start;		/* its present position */
-	SequencePosition goal;
+	SequencePosition start;		/* the sequence's present position */
+	SequencePosition goal;		/* just after the last id that was found */
 	bool		is_partial;		/* does that leave out restored ids? */
 } IdSearch;
 
- /* RowCallback */
+/* RowCallback that sets the goal just after the id in a row, unless that is null. */
 static void
 pass_id(TupleTableSlot *row, void *arg)
 {
@@ -53,7 +58,10 @@ pass_id(TupleTableSlot *row, void *arg)
 		search->goal = sequence_orient(search->form, DatumGetInt64(id)) + 1;
 }
 
-/* Unlike a snapshot, a query also shows the rows that a format stages until the commit. */
+/*
+ * Moves the goal past the column's last id that is not beyond a limit.  We run a query because,
+ * unlike a snapshot, it also shows the rows that a format stages until the commit.
+ */
 static void
 pass_rows(IdSearch *search, SequencePosition limit)
 {
@@ -73,7 +81,10 @@ pass_rows(IdSearch *search, SequencePosition limit)
 	(void) internal_run(internal_select(&scope, sql, list_make1_oid(INT8OID)), pass_id, search);
 }
 
-/* Searches again, up to a limit.  A revert changes the session's branch, but a rollback main. */
+/*
+ * Computes the goal anew from the ids up to a limit.  Both the session's branch and main are
+ * searched, since a revert changes the former and a rollback the latter.
+ */
 static void
 search_up_to(IdSearch *search, SequencePosition limit)
 {
@@ -127,9 +138,14 @@ find_ids_ahead(const IdSearch *search, const LakeRelation *relation, const LakeF
 }
 
 /*
- * Ids that were ahead of the sequence all along were given explicitly, and must not make it jump.
- * That does not follow if it has reached them, or if this transaction has restarted it.
- * Nor may any id nearly exhaust it, which would stop all inserts.
+ * Lowers the goal so that it ignores two kinds of ids.
+ *
+ * Ids that were ahead of the sequence before the rows were restored were given explicitly, and must
+ * not make it jump.  That does not follow if it has reached them, or if this transaction has
+ * restarted it.
+ *
+ * Ids in the last sixteenth of the remaining values would nearly exhaust the sequence, which would
+ * stop all inserts.  Ignoring those sets is_partial.
  */
 static void
 ignore_outliers(IdSearch *search, const LakeRelation *relation, const LakeField *field)
@@ -151,7 +167,10 @@ ignore_outliers(IdSearch *search, const LakeRelation *relation, const LakeField 
 		search_up_to(search, limit);
 }
 
-/* The values after the last row may belong to a clone, or in a clone, to its source. */
+/*
+ * Moves the goal past the id ranges of the table's clones and, in a clone, to the start of its own
+ * range.  The values after the last row may belong to a clone, or in a clone, to its source.
+ */
 static void
 pass_ranges(IdSearch *search, const LakeRelation *relation, const LakeField *field)
 {
@@ -166,7 +185,7 @@ pass_ranges(IdSearch *search, const LakeRelation *relation, const LakeField *fie
 	}
 }
 
-/* lake_try callback */
+/* lake_try callback that computes the goal of an IdSearch, reading the table as its owner. */
 static void
 find_goal(void *arg)
 {
@@ -191,7 +210,10 @@ find_goal(void *arg)
 	identity_restore(&caller);
 }
 
-/* Returns a DETAIL if ids might still be repeated. */
+/*
+ * Advances one column's sequence past its ids, if the privileges allow that.  Returns a DETAIL if
+ * ids might still be repeated, or else NULL.  A sequence that cycles is left alone.
+ */
 static const char *
 cover_column(Oid relid, Form_pg_attribute column, Oid sequence, int64 previous_id)
 {

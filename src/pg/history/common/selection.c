@@ -27,6 +27,7 @@
 /* The default of committed_by.  As in GRANT, it means everyone, and no role can have this name. */
 #define ANY_ROLE "public"
 
+/* Is a commit a compaction or other rewrite that changes no rows? */
 static bool
 is_maintenance(const SnapshotInfo *info)
 {
@@ -35,6 +36,7 @@ is_maintenance(const SnapshotInfo *info)
 
 /* ---- the arguments ---- */
 
+/* Raises an error about the arguments, with a hint on the two ways to give a range. */
 static _Noreturn void
 throw_bad_range(int sqlstate, const char *message)
 {
@@ -44,7 +46,11 @@ throw_bad_range(int sqlstate, const char *message)
 			errhint("Either name the first commit and optionally the last, or pass a time before them as \"since\" and optionally a time after them as \"until\"."));
 }
 
-/* These arguments have other defaults than NULL, so that an unset variable cannot widen a range. */
+/*
+ * Returns the argument of this name, and raises an error if it is NULL.  The arguments that
+ * restrict a selection have other defaults than NULL, so that an unset variable cannot widen a
+ * range.
+ */
 static Datum
 get_argument(FunctionCallInfo fcinfo, const char *name)
 {
@@ -64,6 +70,7 @@ get_argument(FunctionCallInfo fcinfo, const char *name)
 			errhint("Omit an argument that is not meant to restrict the selection."));
 }
 
+/* Returns a selection with the arguments since, until and committed_by, but without ids. */
 static CommitSelection
 get_filter(FunctionCallInfo fcinfo)
 {
@@ -85,7 +92,11 @@ selection_has_filter(FunctionCallInfo fcinfo)
 	return selection.is_by_time || selection.role != NULL;
 }
 
-/* A ref stands for its last commit, which background maintenance must not hide. */
+/*
+ * Returns the id of the commit that a selector names as the start or the end of a range.  At the
+ * start, a ref stands for its last commit other than maintenance, so that a background compaction
+ * cannot hide the commit that the user means.
+ */
 static int64
 resolve_commit(const LakeRelation *relation, LakeSelector selector, bool is_first)
 {
@@ -165,6 +176,7 @@ selection_as_arguments(const CommitSelection *selection, const char *operation)
 
 /* ---- runs ---- */
 
+/* Was a commit made by the selection's role?  True if the selection names none. */
 static bool
 has_author(const CommitSelection *selection, const SnapshotInfo *info)
 {
@@ -172,7 +184,11 @@ has_author(const CommitSelection *selection, const SnapshotInfo *info)
 		strings_equal(snapshot_summary_value(info, SUMMARY_USER), selection->role);
 }
 
-/* Returns a commit's reverted span, or for the number after the last, what it rolled back. */
+/*
+ * Returns one of the spans that the commit at an index has undone.  The numbers below its
+ * reverted_count are those that it has reverted.  The next is the span that it has rolled back,
+ * which is empty unless it is a rollback.
+ */
 static CommitSpan
 undone_span(const RevertPath *path, int index, int number)
 {
@@ -186,7 +202,10 @@ undone_span(const RevertPath *path, int index, int number)
 	return (CommitSpan) {0, -1};
 }
 
-/* A cherry-pick or a Delta transaction can combine a revert or rollback with other changes. */
+/*
+ * Does a commit have changes besides a revert or rollback?  A cherry-pick or a Delta transaction
+ * can combine those with others.
+ */
 static bool
 has_other_changes(const SnapshotInfo *info)
 {
@@ -264,7 +283,10 @@ pass_over_undone(const CommitSelection *selection, const RevertPath *path, bool 
 	return repairs;
 }
 
-/* Maintenance does not end a run, since the result must not depend on when the worker came by. */
+/*
+ * Returns the runs of consecutive marked commits, oldest first.  Maintenance does not end a run,
+ * since the result must not depend on when the worker came by.
+ */
 static CommitRanges
 make_runs(const RevertPath *path, const bool *marks)
 {
@@ -301,7 +323,10 @@ selection_reverted_before(const RevertPath *path, const PathCommit *revert, int 
 	return make_runs(path, marks);
 }
 
-/* marks has a flag for each commit of the path that is in the range. */
+/*
+ * Selects those of the marked commits that have the right author, are not maintenance, and have not
+ * been undone.  marks has a flag for each commit of the path, and is modified.
+ */
 static SelectedCommits
 select_marked(const CommitSelection *selection, const RevertPath *path, bool *marks)
 {
@@ -323,6 +348,7 @@ select_marked(const CommitSelection *selection, const RevertPath *path, bool *ma
 	return selected;
 }
 
+/* Applies select_marked() to the commits of a span. */
 static SelectedCommits
 select_span(const CommitSelection *selection, const RevertPath *path, CommitSpan span)
 {
@@ -333,7 +359,10 @@ select_span(const CommitSelection *selection, const RevertPath *path, CommitSpan
 	return select_marked(selection, path, marks);
 }
 
-/* Without a role, the user has named each commit, so none is passed over.  path may be NULL. */
+/*
+ * Selects commits in a range of ids.  Without a role, the user has named each commit, so none is
+ * passed over.  The range is also returned as it is if path is NULL or does not have it.
+ */
 static SelectedCommits
 select_by_id(const CommitSelection *selection, const RevertPath *path)
 {
@@ -373,6 +402,7 @@ selection_report_empty(const CommitSelection *selection, const SelectedCommits *
 
 /* ---- reverts by time ---- */
 
+/* Returns a selector for a time.  Infinity becomes the last finite time. */
 static LakeSelector
 time_selector(TimestampTz time)
 {
@@ -427,7 +457,10 @@ selection_check_start(const CommitSelection *selection, const LakeRelation *rela
 				errhint("lake.set_current_snapshot() can return to that time, but discards all later commits."));
 }
 
-/* Moves "last" back over the commits that were still on another branch at the end of the range. */
+/*
+ * Returns the index of the newest commit, up to "last", that main had at a time, or -1.  A commit
+ * with an earlier timestamp may still have been on another branch then.
+ */
 static int
 last_published_at(const LakeRelation *relation, const RevertPath *path, int last,
 				  TimestampTz time)
@@ -445,7 +478,10 @@ last_published_at(const LakeRelation *relation, const RevertPath *path, int last
 	return last;
 }
 
-/* The transaction's own writes have no time until it commits. */
+/*
+ * Has a snapshot been committed?  Those of this transaction have no time until it commits, so no
+ * range of times selects them.
+ */
 static bool
 is_committed(const LakeRelation *relation, int64 id)
 {
@@ -513,7 +549,7 @@ selection_for_revert(const CommitSelection *selection, const LakeRelation *relat
 
 /* ---- cherry-picks by time ---- */
 
-/* Marks a snapshot and those whose changes it has, until it meets one that is marked. */
+/* Marks a snapshot and those that it builds on, until it meets one that is marked already. */
 static void
 mark_line(const SnapshotIndex *index, int64_t id, bool *marks)
 {
@@ -526,7 +562,10 @@ mark_line(const SnapshotIndex *index, int64_t id, bool *marks)
 	}
 }
 
-/* Raises an error if the range reaches into a gap of the log, whose commits it would leave out. */
+/*
+ * Raises an error if the selected times reach into a gap of the snapshot log, since the commits in
+ * that gap would silently be left out.
+ */
 static void
 check_log(const CommitSelection *selection, const LakeRelation *relation,
 		  const SnapshotIndex *index, const SnapshotLogEntry *log, size_t count)
@@ -578,7 +617,10 @@ list_rolled_back(const CommitSelection *selection, const LakeRelation *relation,
 	return commits;
 }
 
-/* Returns the id of the one among them that has the changes of all the others, or -1. */
+/*
+ * Returns the id of the one among some SnapshotInfos that builds on all the others, or -1 if the
+ * list is empty.  Raises an error if there is no such commit.
+ */
 static int64
 find_tip(const LakeRelation *relation, const SnapshotIndex *index, List *commits)
 {
@@ -616,13 +658,19 @@ selection_for_pick(const CommitSelection *selection, const LakeRelation *relatio
 	List	   *commits;
 	bool	   *marks;
 
-	/* An empty selection would disclose the authors. */
+	/*
+	 * Check privileges first, since even an empty selection discloses the
+	 * authors.
+	 */
 	privilege_check_comparison(relation);
 	if (!selection->is_by_time)
 		return select_by_id(selection, selection->role == NULL ? NULL :
 							restore_read_path(relation, selection->ids.last_id, period));
 
-	/* Commits that have expired would be left out silently. */
+	/*
+	 * Raise an error if the history does not go back that far.  Commits that
+	 * have expired would be left out silently.
+	 */
 	(void) inspect_resolve(relation, time_selector(selection->since));
 	view = relation_history(relation, period);
 	index = snapshot_index_build(arena, view_snapshots(arena, view));

@@ -9,6 +9,7 @@
 #include "pg/relation/relation.h"
 #include "table/lineage/revert_path.h"
 
+/* The arguments that select commits: a range of either ids or times, and an author */
 typedef struct CommitSelection
 {
 	bool		is_by_time;
@@ -18,7 +19,7 @@ typedef struct CommitSelection
 	const char *role;			/* in UTF-8, or NULL for any */
 } CommitSelection;
 
-/* The commits of one table.  Everything is in the current memory context. */
+/* The commits that a selection finds in one table.  Everything is in the current memory context. */
 typedef struct SelectedCommits
 {
 	CommitRanges runs;			/* oldest first */
@@ -66,7 +67,10 @@ extern bool selection_cancels_out(const RevertPath *path, CommitSpan span);
 extern void selection_check_start(const CommitSelection *selection, const LakeRelation *relation,
 								  const RevertPath *path);
 
-/* For a pick, times select rolled-back commits.  Raises 55000 if those diverge. */
+/*
+ * Selects the commits for a cherry-pick, where times select commits that have been rolled back.
+ * Raises 55000 if those lie on several lines of history.
+ */
 extern SelectedCommits selection_for_pick(const CommitSelection *selection,
 										  const LakeRelation *relation);
 

@@ -45,13 +45,14 @@ whole_range(const RevertRequest *request)
 	return (CommitRange) {runs.items[0].first_id, runs.items[runs.count - 1].last_id};
 }
 
+/* Is exactly one commit selected? */
 static bool
 is_single(const RevertRequest *request)
 {
 	return whole_range(request).first_id == whole_range(request).last_id;
 }
 
-/* hint may be NULL. */
+/* Raises the error that refuses a revert, with a reason and a hint, which may be NULL. */
 static _Noreturn void
 throw_cannot_revert(const RevertRequest *request, const char *detail, const char *hint)
 {
@@ -95,6 +96,7 @@ list_commits(const RevertPath *path, const List *indexes)
 
 /* ---- the range ---- */
 
+/* Returns the index of a snapshot in the path.  Refuses the revert if it is not there. */
 static int
 find_commit(const RevertRequest *request, const RevertPath *path, int64 id)
 {
@@ -109,7 +111,7 @@ find_commit(const RevertRequest *request, const RevertPath *path, int64 id)
 	return index;
 }
 
-/* Checks that the range is on the branch and has not been undone. */
+/* Checks that the range is on the branch and has not been undone, and marks it in the path. */
 static void
 check_history(const RevertRequest *request)
 {
@@ -149,7 +151,10 @@ continues_parent(const LakeTable *table, const RevertPath *path, int index)
 	return result;
 }
 
-/* Reverting half of an overwrite would lose or duplicate its rows. */
+/*
+ * Warns if the range begins or ends in the middle of a transaction.  Another engine can commit an
+ * overwrite as two snapshots, and reverting half of it would lose or duplicate its rows.
+ */
 static void
 warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 {
@@ -177,6 +182,7 @@ warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 					(long long) path->commits[whole.last].info.id));
 }
 
+/* Returns a snapshot, or NULL if it has expired or the id is -1. */
 static const LakeSnapshot *
 find_snapshot(const LakeRelation *relation, int64 id)
 {
@@ -185,8 +191,9 @@ find_snapshot(const LakeRelation *relation, int64 id)
 }
 
 /*
- * In some formats, one commit can replace both the rows and the schema.  A revert keeps
- * the schema, so the restored rows would lose or misread the values of some columns.
+ * Refuses to revert a commit that has replaced both the rows and the schema, as one can in some
+ * formats.  A revert keeps the schema, so the restored rows would lose or misread the values of
+ * some columns.
  */
 static void
 check_schema_changes(const RevertRequest *request, const RevertPath *path)
@@ -220,7 +227,10 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 	}
 }
 
-/* A heap table has no history to restore from.  No statement moves rows in the other direction. */
+/*
+ * Refuses to revert a commit that has moved rows here from a heap partition, which has no history
+ * to restore them from.  No statement moves rows in the other direction.
+ */
 static void
 check_moved_rows(const RevertRequest *request, const RevertPath *path)
 {
@@ -240,7 +250,10 @@ check_moved_rows(const RevertRequest *request, const RevertPath *path)
 	}
 }
 
-/* The rows that the range has added are read with the current fields, too. */
+/*
+ * Refuses the revert if a field of a snapshot has been converted to another type since.  The rows
+ * that the range has added are read with the current fields too, and would be misread.
+ */
 static void
 check_added_types(const RevertRequest *request, int64 snapshot_id)
 {
@@ -253,6 +266,7 @@ check_added_types(const RevertRequest *request, int64 snapshot_id)
 							"snapshot.");
 }
 
+/* Does a summary have this entry, with exactly this number? */
 static bool
 summary_equals(const SnapshotInfo *info, const char *key, uint64 number)
 {
@@ -286,7 +300,10 @@ find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
 		summary_equals(info, "added-records", rows) ? plan : NULL;
 }
 
-/* Returns the files that the first commit of the range changed. */
+/*
+ * Returns the files that the first commit of the range changed.  If its parent has expired, those
+ * can be found only for an append, and any other commit is refused.
+ */
 static const ChangePlan *
 plan_first_commit(const RevertRequest *request, const RevertPath *path)
 {
@@ -311,6 +328,7 @@ plan_first_commit(const RevertRequest *request, const RevertPath *path)
 	return plan;
 }
 
+/* Checks that the history and the schema allow the revert, and then computes its change. */
 static RevertedRows
 choose_rows(const RevertRequest *request, ConflictAction action)
 {
@@ -326,6 +344,7 @@ choose_rows(const RevertRequest *request, ConflictAction action)
 
 /* ---- conflicts ---- */
 
+/* Refuses a revert for its conflicts.  The hint shows how to list them, followed by "advice". */
 static _Noreturn void
 throw_changed_rows(const RevertRequest *request, const char *detail, const char *advice)
 {
@@ -335,6 +354,7 @@ throw_changed_rows(const RevertRequest *request, const char *detail, const char 
 	throw_cannot_revert(request, detail, psprintf("%s %s", listing, advice));
 }
 
+/* Refuses a revert whose conflicts the action has not resolved, with advice for the cause. */
 static _Noreturn void
 throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictAction action)
 {
@@ -381,6 +401,7 @@ throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictA
 					   "would bring back all rows that they deleted.");
 }
 
+/* Refuses the revert if conflicts remain, or if it might duplicate rows or lose values. */
 static void
 check_rows(const RevertRequest *request, const RevertedRows *rows, ConflictAction action)
 {
@@ -403,7 +424,10 @@ check_rows(const RevertRequest *request, const RevertedRows *rows, ConflictActio
 
 /* ---- one table ---- */
 
-/* check_order() also needs the earlier commits that have been reverted since the period began. */
+/*
+ * Reads the branch's history for a period.  If a commit since its start has reverted an earlier
+ * one, reads the earlier history too, because check_order() must examine that commit.
+ */
 static RevertPath *
 read_path(const LakeRelation *relation, HistoryPeriod period)
 {
@@ -419,6 +443,7 @@ read_path(const LakeRelation *relation, HistoryPeriod period)
 	return period.with_earlier ? restore_read_path(relation, head_id, period) : path;
 }
 
+/* Reads the history of a branch, and selects commits in it.  Checks no privileges. */
 static RevertRequest
 select_commits(const LakeRelation *relation, CommitSelection selection)
 {
@@ -466,8 +491,8 @@ hash_overwritten(const RevertRequest *request, const PathCommit *revert, int ind
 		trial.selected.runs = runs;
 
 		/*
-		 * An earlier revert, which has been undone since, was still in effect
-		 * then.
+		 * Skip the trial if an earlier revert, which has been undone since,
+		 * was still in effect then.
 		 */
 		if (trial.selected.repairs == NIL)
 			rows = choose_rows(&trial, RESOLVE_SKIP);
@@ -478,6 +503,10 @@ hash_overwritten(const RevertRequest *request, const PathCommit *revert, int ind
 }
 
 /*
+ * Refuses a revert if an earlier revert, of an older commit, has relied on the selected ones.  To
+ * find out, we repeat that revert on the versions before and after them, and compare what it had to
+ * leave alone.
+ *
  * Suppose that a job has emptied a table and loaded it again.  A revert of the first commit relies
  * on the loaded rows, so reverting the second afterwards would delete good rows.  If the selection
  * has passed over the first, any change that its revert could not undo would also come back.
@@ -522,7 +551,11 @@ check_order(const RevertRequest *request, const RevertedRows *rows)
 	}
 }
 
-/* A revert that commits nothing leaves no record for check_order(). */
+/*
+ * Warns if a revert has changed nothing because the rows to restore have been loaded again.  It
+ * then leaves no commit, so check_order() cannot stop a later revert of that load from deleting
+ * them.
+ */
 static void
 warn_if_reloaded(const RevertRequest *request, const RevertedRows *rows)
 {
@@ -533,7 +566,10 @@ warn_if_reloaded(const RevertRequest *request, const RevertedRows *rows)
 				errhint("If that load is wrong too, revert both in one call.  Reverting only the load would delete those rows."));
 }
 
-/* Returns the new snapshot. */
+/*
+ * Adds the change to the transaction as a new snapshot, validates the restored rows, and returns
+ * the snapshot's id.  For is_inexact, see SUMMARY_INEXACT_REVERT.
+ */
 static int64
 commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inexact)
 {
@@ -558,6 +594,7 @@ commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inex
 	return attempt.snapshot_id;
 }
 
+/* Returns the outcome's detail, with the numbers of reverted commits and of matched rows. */
 static const char *
 describe_revert(const RevertPath *path, int64 matched)
 {
@@ -637,7 +674,7 @@ revert_find_conflicts(const LakeRelation *relation, CommitSelection selection)
 
 /* ---- the SQL function ---- */
 
-/* Reverts the whole transaction of a snapshot. */
+/* Reverts the selected snapshot's transaction in all lake tables, and returns a row for each. */
 static void
 revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, ConflictAction action)
 {
@@ -666,7 +703,11 @@ revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, Confli
 		sequences_cover_rows(step->relation->relid, outcome_unchanged(step->relation).current_id);
 }
 
-/* Unlike a rollback, this can be rebased, so it only locks rows, like UPDATE without WHERE. */
+/*
+ * lake.revert_snapshot(): undoes the selected commits, and returns a row for each table.  Unlike a
+ * rollback, a revert can be rebased on concurrent commits, so it only locks rows, like UPDATE
+ * without WHERE.
+ */
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {
@@ -681,7 +722,10 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 	restore_require_chain(relation, "lake.revert_snapshot()");
 	InitMaterializedSRF(fcinfo, 0);
 
-	/* A ref must not come to mean a commit that arrives while we wait. */
+	/*
+	 * Resolve refs before locking, so that none comes to mean a commit that
+	 * arrives while we wait.
+	 */
 	selection = selection_from_arguments(fcinfo, relation, NULL);
 	if (!cascades && row_lock_applies(relation))
 	{

@@ -7,6 +7,7 @@
 #include "pg/history/common/outcome.h"
 #include "pg/history/common/selection.h"
 
+/* A branch, its history, and the commits to undo */
 typedef struct RevertRequest
 {
 	const LakeRelation *relation;	/* the branch, with columns */
@@ -22,15 +23,15 @@ typedef struct RevertRequest
 extern RevertRequest revert_select(const LakeRelation *relation, CommitSelection selection);
 
 /*
- * Adds their inverse to the transaction, as at most one snapshot.  The caller must have checked the
- * privileges to write.  Raises 55000 for conflicts or if the history forbids it, and the errors of
- * branch_check().
+ * Adds the inverse of the selected commits to the transaction, as at most one snapshot.  The caller
+ * must have checked the privileges to write.  Raises 55000 for conflicts or if the history forbids
+ * it, and the errors of branch_check().
  */
 extern TableOutcome revert_apply(const RevertRequest *request, ConflictAction action);
 
 /*
- * Returns the rows that conflict in such a revert, or that did if it has been made already, in the
- * current memory context.  Changes nothing.
+ * Returns the rows that conflict in a revert of the selection, or that did if it has been made
+ * already, in the current memory context.  Changes nothing.
  */
 extern RowConflicts revert_find_conflicts(const LakeRelation *relation, CommitSelection selection);
 

@@ -48,7 +48,11 @@ typedef struct CascadeMember
 
 /* ---- finding the tables ---- */
 
-/* The keys correspond to those of make_record() in table_build.c. */
+/*
+ * Might a foreign table be one of those in a transaction's record, judging by its options?  It must
+ * show the head of main.  The keys that we try correspond to those of make_record() in
+ * table_build.c.
+ */
 static bool
 is_candidate(const char *record, Oid relid, List *options)
 {
@@ -87,6 +91,7 @@ list_candidates(const char *record)
 	return relids;
 }
 
+/* Sets member->ids to the snapshots of its table that have its record. */
 static void
 find_snapshots(CascadeMember *member)
 {
@@ -122,7 +127,7 @@ examine_candidate(void *arg)
 	find_snapshots(member);
 }
 
-/* Does nobody block readers of the table? */
+/* Could we lock a table for reading without waiting? */
 static bool
 is_available(Oid relid)
 {
@@ -132,7 +137,10 @@ is_available(Oid relid)
 	return true;
 }
 
-/* Of several foreign tables for one lake table, keeps the first that the user may revert. */
+/*
+ * Adds a member to a list.  Of several foreign tables for one lake table, the list keeps the first
+ * that the user may revert.
+ */
 static List *
 add_member(List *members, CascadeMember *member)
 {
@@ -173,6 +181,7 @@ find_others(const LakeRelation *relation, const char *record, int64 time_ms, boo
 	return members;
 }
 
+/* Returns the names of up to MAX_NAMED CascadeMembers, separated by commas. */
 static const char *
 list_names(const List *members)
 {
@@ -231,6 +240,7 @@ cascade_warn_outside(const LakeRelation *relation, const char *record, int64 tim
 
 /* ---- planning the reverts ---- */
 
+/* Raises the error that refuses to revert a whole transaction. */
 static _Noreturn void
 throw_cannot_cascade(const LakeRelation *relation, const char *detail)
 {
@@ -242,6 +252,7 @@ throw_cannot_cascade(const LakeRelation *relation, const char *detail)
 			errhint("Revert each table separately, without \"cascade\"."));
 }
 
+/* Raises an error unless the members have exactly the tables and snapshots of the record. */
 static void
 check_complete(const LakeRelation *relation, const char *record, List *members)
 {
@@ -263,6 +274,7 @@ check_complete(const LakeRelation *relation, const char *record, List *members)
 							 "have expired or have been copied.");
 }
 
+/* Reads the history of a relation's branch, in which the commits of one time can be selected. */
 static const RevertPath *
 read_path(const LakeRelation *relation, int64 time_ms)
 {
@@ -306,6 +318,7 @@ stays_reverted(const RevertPath *path, int index, const char *record)
 						  record);
 }
 
+/* Appends a CascadeStep to a list. */
 static List *
 add_step(List *steps, const LakeRelation *relation, int64 first_id, int64 last_id)
 {
@@ -315,7 +328,11 @@ add_step(List *steps, const LakeRelation *relation, int64 first_id, int64 last_i
 	return lappend(steps, step);
 }
 
-/* Skips what has been reverted, since a user may learn of the other tables from the notice. */
+/*
+ * Appends the step for one table, unless the transaction has been reverted there already.  That is
+ * no error, since a user may learn of the other tables only from the notice after reverting the
+ * first.
+ */
 static List *
 plan_member(List *steps, const CascadeMember *member)
 {
@@ -339,7 +356,10 @@ plan_member(List *steps, const CascadeMember *member)
 											path->commits[span.last].info.id);
 }
 
-/* Returns the record of a snapshot of the branch, or NULL.  Only COMMIT writes records. */
+/*
+ * Returns the transaction record of a snapshot of the branch, or NULL.  Raises an error for a
+ * snapshot of this transaction, since only COMMIT writes records.
+ */
 static const char *
 find_record(const LakeRelation *relation, int64 snapshot_id, int64 time_ms)
 {
@@ -355,6 +375,7 @@ find_record(const LakeRelation *relation, int64 snapshot_id, int64 time_ms)
 	return snapshot_summary_value(&path->commits[index].info, SUMMARY_TRANSACTION);
 }
 
+/* list_sort comparator that orders CascadeMembers by their lake tables. */
 static int
 compare_members(const ListCell *a, const ListCell *b)
 {
@@ -378,7 +399,10 @@ cascade_plan(const LakeRelation *relation, int64 snapshot_id)
 	members = lcons(&own, find_others(relation, own.record, time_ms, false));
 	check_complete(relation, own.record, members);
 
-	/* Two calls that start from different tables must not deadlock. */
+	/*
+	 * Use a fixed order, so that two calls that start from different tables
+	 * cannot deadlock.
+	 */
 	list_sort(members, compare_members);
 	foreach_ptr(CascadeMember, member, members)
 	{
