@@ -32,6 +32,7 @@ PG_FUNCTION_INFO_V1(lakefdw_drop_tag);
 /* A ref on so recent a snapshot keeps the round number that was given as its maximum age. */
 #define NEGLIGIBLE_AGE_MS (60 * 1000)
 
+/* Returns the word for a kind of ref, for messages. */
 static const char *
 kind_name(bool is_tag)
 {
@@ -64,6 +65,7 @@ check_kind(const LakeRelation *relation, const SnapshotRef *ref, bool is_tag)
 					   change_table_name(relation), kind_name(is_tag)));
 }
 
+/* Raises the error that a branch or tag does not exist. */
 static pg_noinline void
 throw_no_ref(const LakeRelation *relation, const char *name, bool is_tag)
 {
@@ -205,7 +207,7 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
 }
 
-/* Common code of lake.create_branch() and lake.replace_branch(). */
+/* Creates or replaces a branch.  "function" is the SQL function's name, for messages. */
 static Datum
 set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
@@ -232,8 +234,8 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 }
 
 /*
- * Common code of lake.create_tag() and lake.replace_tag().  Tags have no owners, so a
- * writer who could replace or drop its own could also remove the protection of others'.
+ * Creates or replaces a tag.  A writer may create one, but not replace it: tags have no owners, so
+ * a writer who could replace or drop its own could also remove the protection of others'.
  */
 static Datum
 set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
@@ -252,24 +254,28 @@ set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
 				   !replaces && !PG_ARGISNULL(4) && PG_GETARG_BOOL(4));
 }
 
+/* lake.create_branch(): creates a branch, by default at the current snapshot. */
 Datum
 lakefdw_create_branch(PG_FUNCTION_ARGS)
 {
 	return set_branch(fcinfo, "lake.create_branch()", false);
 }
 
+/* lake.replace_branch(): moves an existing branch, or changes its retention. */
 Datum
 lakefdw_replace_branch(PG_FUNCTION_ARGS)
 {
 	return set_branch(fcinfo, "lake.replace_branch()", true);
 }
 
+/* lake.create_tag(): creates a tag, by default at the current snapshot. */
 Datum
 lakefdw_create_tag(PG_FUNCTION_ARGS)
 {
 	return set_tag(fcinfo, "lake.create_tag()", false);
 }
 
+/* lake.replace_tag(): moves an existing tag, or changes its maximum age. */
 Datum
 lakefdw_replace_tag(PG_FUNCTION_ARGS)
 {
@@ -308,12 +314,14 @@ drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 	return true;
 }
 
+/* lake.drop_branch(): drops a branch other than main, and returns whether it existed. */
 Datum
 lakefdw_drop_branch(PG_FUNCTION_ARGS)
 {
 	PG_RETURN_BOOL(drop_ref(fcinfo, "lake.drop_branch()", false));
 }
 
+/* lake.drop_tag(): drops a tag, and returns whether it existed. */
 Datum
 lakefdw_drop_tag(PG_FUNCTION_ARGS)
 {

@@ -34,6 +34,7 @@ PG_FUNCTION_INFO_V1(lakefdw_conflicts);
 
 RowConflicts (*conflicts_with_source) (Oid relid) = NULL;
 
+/* The positions of arguments of lake.conflicts() */
 enum
 {
 	ARG_REVERT = 1,
@@ -46,9 +47,10 @@ enum
 	ARG_OPERATION
 };
 
- /* The result has a column for each of base, current and incoming. */
+/* The result has a column for each of base, current and incoming. */
 #define VERSIONS 3
 
+/* The state for converting conflicting rows to the table's row type, and sorting them */
 typedef struct Listing
 {
 	TupleDesc	desc;			/* of the table */
@@ -59,12 +61,16 @@ typedef struct Listing
 	MemoryContext row_context;
 
 	/*
-	 * The payload is one byte with the version, followed by a composite
-	 * value.
+	 * Sorts by key.  The payload is one byte with the version, followed by a
+	 * composite value.
 	 */
 	RecordSorter *sorter;
 } Listing;
 
+/*
+ * Prepares to read the key and the stored columns of a relation's rows.  Older rows get the same
+ * initial defaults as in the comparison.  The caller must set the sorter.
+ */
 static Listing
 begin_listing(const LakeRelation *relation, RowKey key)
 {
@@ -100,7 +106,10 @@ begin_listing(const LakeRelation *relation, RowKey key)
 	return listing;
 }
 
-/* A row that has no key gets an empty one. */
+/*
+ * Converts one row to a composite value, and adds it to the sorter.  A row whose key is missing or
+ * null gets an empty one.
+ */
 static void
 sort_row(Listing *listing, const LakeVector *const *vectors, uint32 row, uint8 version)
 {
@@ -133,6 +142,9 @@ sort_row(Listing *listing, const LakeVector *const *vectors, uint32 row, uint8 v
 	MemoryContextReset(listing->row_context);
 }
 
+/*
+ * Adds all rows of a set to the sorter.  version is 0 for base, 1 for current, or 2 for incoming.
+ */
 static void
 sort_rows(Listing *listing, const RowSet *rows, uint8 version)
 {
@@ -157,6 +169,11 @@ sort_rows(Listing *listing, const RowSet *rows, uint8 version)
 	}
 }
 
+/*
+ * Adds the sorted rows to the result, with the versions of a key side by side, and frees the
+ * sorter.  A row without a key is returned alone, and a repeated version of a key begins a new
+ * result row.
+ */
 static void
 return_rows(Listing *listing, ReturnSetInfo *result)
 {
@@ -187,6 +204,7 @@ return_rows(Listing *listing, ReturnSetInfo *result)
 	record_sorter_destroy(listing->sorter);
 }
 
+/* Does the call have an argument that selects the commits of a revert or cherry-pick? */
 static bool
 selects_commits(FunctionCallInfo fcinfo)
 {
@@ -197,7 +215,7 @@ selects_commits(FunctionCallInfo fcinfo)
 	return found;
 }
 
-/* Returns "revert" or "cherrypick". */
+/* Returns "revert" or "cherrypick".  Raises an error if the arguments contradict each other. */
 static const char *
 get_operation(FunctionCallInfo fcinfo)
 {
@@ -219,6 +237,7 @@ get_operation(FunctionCallInfo fcinfo)
 	return name;
 }
 
+/* Plans the revert, cherry-pick or merge that the arguments describe, and returns its conflicts. */
 static RowConflicts
 find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 {
@@ -262,6 +281,7 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 	return pick_find_conflicts(&pick);
 }
 
+/* lake.conflicts(): returns the base, current and incoming version of each conflicting row. */
 Datum
 lakefdw_conflicts(PG_FUNCTION_ARGS)
 {

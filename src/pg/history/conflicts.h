@@ -7,8 +7,9 @@
 #include "pg/history/merge/row_change.h"
 
 /*
- * Answers a call without further arguments, which concerns the merge of a clone.  The relation of
- * the resulting sets has that table's columns.  This is set when the library is loaded.
+ * Returns the conflicts of merging a clone into its source, for a call of lake.conflicts() that has
+ * only the table.  The relation of the resulting sets has that table's columns.  This is a pointer
+ * because pg/clone is a higher layer.  It is set when the library is loaded.
  */
 extern RowConflicts (*conflicts_with_source) (Oid relid);
 

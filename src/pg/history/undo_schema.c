@@ -52,10 +52,14 @@
 PG_FUNCTION_INFO_V1(lakefdw_revert_schema);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_schema);
 
-/* Hudi does not record what a rollback has undone, so repeating the call would fail again. */
+/*
+ * The hint for a schema with a Hudi table.  Hudi does not record what a rollback has undone, so
+ * repeating the call after repairing that table would fail again.
+ */
 #define HUDI_HINT \
 	"Use lake.rollback_to_snapshot() for the Hudi table, and repair the other tables one by one."
 
+/* One relation of the schema, and what the call does to it */
 typedef struct UndoneTable
 {
 	TableOutcome outcome;
@@ -65,7 +69,7 @@ typedef struct UndoneTable
 	bool		has_changes;
 } UndoneTable;
 
- /* A transaction that changed several lake tables */
+/* A transaction that changed several lake tables */
 typedef struct UndoneTransaction
 {
 	const char *record;
@@ -74,6 +78,10 @@ typedef struct UndoneTransaction
 	int			table_count;	/* of those in which it is undone */
 } UndoneTransaction;
 
+/*
+ * The state of one call.  plan() returns whether a table has anything to undo, and apply() undoes
+ * it.
+ */
 typedef struct SchemaUndo
 {
 	const char *name;			/* of the SQL function */
@@ -85,15 +93,16 @@ typedef struct SchemaUndo
 
 	MemoryContext context;
 	Oid			schema;
-	List	   *relids;
-	List	   *tables;
-	List	   *transactions;
-	BytesMap	by_record;
+	List	   *relids;			/* of the schema's relations */
+	List	   *tables;			/* an UndoneTable for each */
+	List	   *transactions;	/* UndoneTransactions */
+	BytesMap	by_record;		/* finds those by their record */
 	SelectedCommits selected;	/* the roles and matches of all tables */
 } SchemaUndo;
 
- /* ---- the tables ---- */
+/* ---- the tables ---- */
 
+/* Leaves a table out of the call.  The reason becomes the detail of its result row. */
 static void
 omit_table(UndoneTable *table, const char *reason)
 {
@@ -147,7 +156,10 @@ find_omission(Oid relid)
 	return NULL;
 }
 
-/* A mirror's lake table can also have ordinary foreign tables, in any schema and on any server. */
+/*
+ * Does a foreign table show the lake table of a mirror?  That can also have ordinary foreign
+ * tables, in any schema and on any server.
+ */
 static bool
 shows_mirror(const LakeRelation *relation)
 {
@@ -161,7 +173,10 @@ shows_mirror(const LakeRelation *relation)
 	return false;
 }
 
-/* Of several foreign tables for one lake table, prefer the managed one, then one with a key. */
+/*
+ * Of two foreign tables for one lake table, should we use "table" rather than "other"?  We prefer
+ * the managed one, then one with a primary key, and then the lower OID.
+ */
 static bool
 is_preferred(const UndoneTable *table, const UndoneTable *other)
 {
@@ -174,6 +189,10 @@ is_preferred(const UndoneTable *table, const UndoneTable *other)
 	return table->outcome.relid < other->outcome.relid;
 }
 
+/*
+ * Adds a relation to undo->tables.  Unless it is omitted, checks the privileges, and locks and
+ * opens it.  Of several foreign tables for one lake table, all but one are omitted.
+ */
 static void
 add_table(SchemaUndo *undo, Oid relid)
 {
@@ -203,6 +222,7 @@ add_table(SchemaUndo *undo, Oid relid)
 	undo->tables = lappend(undo->tables, table);
 }
 
+/* Callback of lake_relations_expect() that adds all relations of the schema. */
 static void
 add_tables(void *arg)
 {
@@ -212,7 +232,10 @@ add_tables(void *arg)
 		add_table(undo, relid);
 }
 
-/* Implements ExpectedTable.read. */
+/*
+ * Implements ExpectedTable.read.  Reads the metadata of a table's changes since the start, only to
+ * fill the caches.
+ */
 static void
 read_changes(LakeRelation *relation, void *arg)
 {
@@ -226,6 +249,10 @@ read_changes(LakeRelation *relation, void *arg)
 								  relation->snapshot, NULL);
 }
 
+/*
+ * Finds and opens the tables of the schema.  Then locks the rows and the catalog entries of those
+ * that are not omitted.
+ */
 static void
 lock_tables(SchemaUndo *undo)
 {
@@ -256,7 +283,7 @@ lock_tables(SchemaUndo *undo)
 
 /* ---- planning ---- */
 
-/* lake_try callback */
+/* lake_try callback that finds the snapshot that an UndoneTable had at the start. */
 static void
 find_start(void *arg)
 {
@@ -265,7 +292,11 @@ find_start(void *arg)
 	table->start_id = inspect_resolve(table->relation, table->start);
 }
 
-/* If the table still has its first snapshot, no history has expired. */
+/*
+ * Was a table created after a time?  A clone has a record of its creation.  Any other table must
+ * have no snapshot, or still have its very first one, from after that time.  Otherwise, its earlier
+ * history may just have expired.
+ */
 static bool
 is_created_since(const UndoneTable *table, TimestampTz since)
 {
@@ -282,6 +313,10 @@ is_created_since(const UndoneTable *table, TimestampTz since)
 		 table_was_empty_before(arena, lake, table->relation->store, first));
 }
 
+/*
+ * Finds out whether a table has anything to undo.  If it has no version at the start, it is omitted
+ * if it has been created since, and is an error otherwise.
+ */
 static void
 plan_table(SchemaUndo *undo, UndoneTable *table)
 {
@@ -295,8 +330,9 @@ plan_table(SchemaUndo *undo, UndoneTable *table)
 	else if (is_created_since(table, undo->selection.since))
 	{
 		/*
-		 * The job may have made it, and another engine's table may merely
-		 * have been empty.
+		 * Warn if it has commits.  They may be among those that the user
+		 * wants undone, and another engine's table may merely have been
+		 * empty.
 		 */
 		if (table->relation->snapshot != NULL)
 			ereport(WARNING,
@@ -313,7 +349,10 @@ plan_table(SchemaUndo *undo, UndoneTable *table)
 				errhint("Choose a later time, or repair the other tables one by one."));
 }
 
-/* Other transactions may combine a hosted and an external table, but a crash can tear those. */
+/*
+ * Raises an error unless the changes of two tables commit atomically.  Other transactions may
+ * combine a hosted and an external table, but a crash can tear those.
+ */
 static void
 check_atomic(const LakeRelation *first, const LakeRelation *other)
 {
@@ -330,6 +369,7 @@ check_atomic(const LakeRelation *first, const LakeRelation *other)
 				errhint("Repair the tables outside that catalog one by one first."));
 }
 
+/* Counts a table for the transaction of an undone commit, if that changed several tables. */
 static void
 note_transaction(SchemaUndo *undo, const UndoneTable *table, const SnapshotInfo *info)
 {
@@ -354,6 +394,7 @@ note_transaction(SchemaUndo *undo, const UndoneTable *table, const SnapshotInfo 
 	MemoryContextSwitchTo(caller);
 }
 
+/* Calls note_transaction() for each commit in a history segment. */
 static void
 note_segment(SchemaUndo *undo, const UndoneTable *table, const HistorySegment *segment)
 {
@@ -368,6 +409,7 @@ note_segment(SchemaUndo *undo, const UndoneTable *table, const HistorySegment *s
 	lake_arena_destroy(holder);
 }
 
+/* Calls note_transaction() for each commit of a span, including those in history segments. */
 static void
 note_transactions(SchemaUndo *undo, const UndoneTable *table, const RevertPath *path,
 				  CommitSpan span)
@@ -383,6 +425,7 @@ note_transactions(SchemaUndo *undo, const UndoneTable *table, const RevertPath *
 	}
 }
 
+/* Warns, at most once, if an undone transaction also changed tables outside the schema. */
 static void
 warn_of_other_schemas(const SchemaUndo *undo)
 {
@@ -395,7 +438,10 @@ warn_of_other_schemas(const SchemaUndo *undo)
 	}
 }
 
-/* Every role could see their names in pg_class. */
+/*
+ * Warns of each table of the schema that has been dropped since the start.  That discloses nothing,
+ * because every role could see their names in pg_class.
+ */
 static void
 warn_of_dropped_tables(const SchemaUndo *undo)
 {
@@ -411,12 +457,14 @@ warn_of_dropped_tables(const SchemaUndo *undo)
 
 /* ---- running ---- */
 
+/* Error context callback.  arg is the table's name. */
 static void
 name_table(void *arg)
 {
 	errcontext("while undoing changes of table \"%s\"", (const char *) arg);
 }
 
+/* Undoes the changes of one table, and keeps its outcome for the result. */
 static void
 apply_table(SchemaUndo *undo, UndoneTable *table)
 {
@@ -426,6 +474,10 @@ apply_table(SchemaUndo *undo, UndoneTable *table)
 	injection_point("undone-table");
 }
 
+/*
+ * Calls visit() for a table, with a new snapshot and in a temporary memory context.  Names the
+ * table in progress reports and errors.
+ */
 static void
 visit_table(SchemaUndo *undo, UndoneTable *table, const char *phase,
 			void (*visit) (SchemaUndo *undo, UndoneTable *table))
@@ -447,7 +499,7 @@ visit_table(SchemaUndo *undo, UndoneTable *table, const char *phase,
 	MemoryContextDelete(work);
 }
 
-/* Returns the tables that have something to undo. */
+/* Plans all tables, and returns those that have something to undo. */
 static List *
 plan_tables(SchemaUndo *undo)
 {
@@ -468,7 +520,10 @@ plan_tables(SchemaUndo *undo)
 	return changed;
 }
 
-/* Returns false if there is nothing to undo. */
+/*
+ * Locks, plans and changes the tables of the schema in the first argument, and puts a row for each
+ * into the function's result.  Returns false if there was nothing to undo.
+ */
 static bool
 undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 {
@@ -503,7 +558,11 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 
 /* ---- revert ---- */
 
-/* Hudi records no role, so selecting by one would silently leave the job's changes in place. */
+/*
+ * Returns the selection with which to plan a table, which for Hudi has no role.  Hudi records none,
+ * so selecting by one would silently leave the role's changes in place.  Without the role,
+ * plan_revert() finds them and raises an error.
+ */
 static CommitSelection
 selection_to_plan(CommitSelection selection, const LakeRelation *relation)
 {
@@ -512,6 +571,7 @@ selection_to_plan(CommitSelection selection, const LakeRelation *relation)
 	return selection;
 }
 
+/* Implements SchemaUndo.plan for a revert: does the table have selected commits? */
 static bool
 plan_revert(SchemaUndo *undo, const UndoneTable *table)
 {
@@ -535,7 +595,10 @@ plan_revert(SchemaUndo *undo, const UndoneTable *table)
 	return runs.count > 0;
 }
 
-/* Keeping the histories of all tables since the planning would take too much memory. */
+/*
+ * Implements SchemaUndo.apply for a revert.  It selects the commits again, because keeping the
+ * histories of all tables since the planning would take too much memory.
+ */
 static TableOutcome
 apply_revert(const SchemaUndo *undo, const UndoneTable *table)
 {
@@ -545,7 +608,10 @@ apply_revert(const SchemaUndo *undo, const UndoneTable *table)
 	return revert_apply(&request, undo->action);
 }
 
-/* Names the tables that were examined.  An omitted one may well have commits in the range. */
+/*
+ * Describes the tables that were examined, for the message that nothing was selected.  An omitted
+ * lake table may well have commits in the range.
+ */
 static char *
 describe_examined(const SchemaUndo *undo)
 {
@@ -559,6 +625,7 @@ describe_examined(const SchemaUndo *undo)
 	return psprintf("schema \"%s\"", schema);
 }
 
+/* lake.revert_schema(): reverts the commits of a period in all lake tables of a schema. */
 Datum
 lakefdw_revert_schema(PG_FUNCTION_ARGS)
 {
@@ -576,6 +643,7 @@ lakefdw_revert_schema(PG_FUNCTION_ARGS)
 
 /* ---- rollback ---- */
 
+/* Returns the plan for restoring a table's definition, or NULL if none is wanted or needed. */
 static const DefinitionRollback *
 plan_definition(const SchemaUndo *undo, const UndoneTable *table, const LakeRelation *relation)
 {
@@ -587,7 +655,11 @@ plan_definition(const SchemaUndo *undo, const UndoneTable *table, const LakeRela
 	return definition_rollback_plan(relation, &table->start, table->start_id);
 }
 
-/* Undoing only maintenance would waste that work. */
+/*
+ * Implements SchemaUndo.plan for a rollback.  A table has something to undo if its rows have
+ * changed since the start, if main is on another line of history, or if there is a definition to
+ * restore.  Maintenance does not count, since undoing only that would waste its work.
+ */
 static bool
 plan_rollback(SchemaUndo *undo, const UndoneTable *table)
 {
@@ -608,7 +680,8 @@ plan_rollback(SchemaUndo *undo, const UndoneTable *table)
 	}
 
 	/*
-	 * A table that had to be repaired separately must not fail check_atomic()
+	 * An external table may have been repaired separately, as check_atomic()
+	 * advises.  Its commits then cancel out, and it must not fail that check
 	 * again.
 	 */
 	if (!catalog_has(table->relation->catalog, CATALOG_JOINS_TRANSACTION))
@@ -622,6 +695,7 @@ plan_rollback(SchemaUndo *undo, const UndoneTable *table)
 	return table->start_id != kept_id;
 }
 
+/* Implements SchemaUndo.apply for a rollback.  The numbers of rows remain unknown. */
 static TableOutcome
 apply_rollback(const SchemaUndo *undo, const UndoneTable *table)
 {
@@ -638,6 +712,7 @@ apply_rollback(const SchemaUndo *undo, const UndoneTable *table)
 	return outcome;
 }
 
+/* lake.rollback_schema(): returns all lake tables of a schema to their versions at a time. */
 Datum
 lakefdw_rollback_schema(PG_FUNCTION_ARGS)
 {

@@ -40,7 +40,10 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_undrop_table);
 
-/* Finds the table that the arguments name, searching the path unless the name is qualified. */
+/*
+ * Finds and locks the dropped table that the arguments name.  Searches the path unless the name is
+ * qualified.
+ */
 static DroppedTable *
 find_table(FunctionCallInfo fcinfo)
 {
@@ -91,7 +94,11 @@ check_destination(const DroppedTable *table)
 	return schema;
 }
 
-/* Any directory but that of the metadata may have gone to another table; see confine_revoke(). */
+/*
+ * May the restored table own one of its former directories again?  It may if that encloses its
+ * metadata, or if it is still allowed to write there.  Any other may have gone to another table;
+ * see confine_revoke().
+ */
 static bool
 keeps_directory(const CleanupTable *table, const char *directory)
 {
@@ -135,7 +142,11 @@ restore_entry(const DroppedTable *dropped, const LakeServerOptions *server,
 	directories_record(table, DIRECTORY_OWNED);
 }
 
-/* A deletion run that was rolled back leaves the rows of its files in the queue. */
+/*
+ * Raises an error if the restored table's files belong to another table, or if files of its current
+ * version are missing.  Being queued does not prove that they exist, since a deletion run that was
+ * rolled back leaves their rows in the queue.
+ */
 static void
 check_files(Oid relid)
 {
@@ -157,6 +168,7 @@ check_files(Oid relid)
 							 relation->snapshot, NULL);
 }
 
+/* lake.undrop_table(): creates a dropped table again from its saved definition, and returns it. */
 Datum
 lakefdw_undrop_table(PG_FUNCTION_ARGS)
 {

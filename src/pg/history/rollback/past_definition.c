@@ -26,6 +26,7 @@ past_definition_time(const LakeSelector *selector)
 	return selector->time_us / 1000 - (selector->time_us % 1000 < 0);
 }
 
+/* The arguments and the result of look_up_time() */
 typedef struct TimeLookup
 {
 	const LakeRelation *relation;
@@ -33,7 +34,7 @@ typedef struct TimeLookup
 	const LakeSnapshot *snapshot;
 } TimeLookup;
 
- /* lake_try callback */
+/* lake_try callback that finds the snapshot that was current at a time. */
 static void
 look_up_time(void *arg)
 {
@@ -52,6 +53,7 @@ may_have_been_current(const LakeRelation *relation, int64 snapshot_id, int64 tim
 		(lookup.snapshot != NULL && lookup.snapshot->id == snapshot_id);
 }
 
+/* Raises the error that the definition at a tag is unknown, with the reason in "detail". */
 static void
 report_unknown_definition(const LakeRelation *relation, const SnapshotRef *tag, const char *detail)
 {
@@ -64,7 +66,12 @@ report_unknown_definition(const LakeRelation *relation, const SnapshotRef *tag, 
 					(long long) tag->snapshot_id));
 }
 
-/* A definition takes effect at COMMIT, and the steps of its transaction are not recorded. */
+/*
+ * Returns the time that stands for a tag that was set after an ALTER in the same transaction.  A
+ * definition takes effect at COMMIT, so that is the time at which the earlier one was replaced.
+ * The steps of a transaction are not recorded, so we raise an error if it altered the table again
+ * after the tag.
+ */
 static int64
 time_of_migration(const LakeRelation *relation, const SnapshotRef *tag, const TagEvent *event)
 {
@@ -78,7 +85,13 @@ time_of_migration(const LakeRelation *relation, const SnapshotRef *tag, const Ta
 	return past->replaced_ms;
 }
 
-/* A migration that begins with DROP COLUMN leaves the tagged snapshot current. */
+/*
+ * Returns the time whose definition a tag stands for.  committed_ms is the time of its snapshot.
+ *
+ * That is the time at which the tag was set, if the snapshot was then current.  The two can have
+ * different definitions, since a change such as DROP COLUMN makes no snapshot.  If the tag's time
+ * is not recorded and could matter, we raise an error.
+ */
 static int64
 time_of_tag(const LakeRelation *relation, const SnapshotRef *tag, int64 committed_ms)
 {
@@ -88,8 +101,9 @@ time_of_tag(const LakeRelation *relation, const SnapshotRef *tag, int64 committe
 	if (history_events_find_tag(relation->server, relation->table, tag, &event))
 	{
 		/*
-		 * The tag's own transaction commits later, and the next snapshot can
-		 * have its time.
+		 * A tag that was put on an older snapshot stands for its commit.  We
+		 * look just before the tag's time, because the tag's own transaction
+		 * commits later, and the next snapshot can have that time.
 		 */
 		if (committed_ms < event.time_ms &&
 			!may_have_been_current(relation, tag->snapshot_id, event.time_ms - 1))
@@ -154,7 +168,10 @@ past_definition_schema(const LakeRelation *relation, const PastDefinition *past,
 	return fallback;
 }
 
-/* The present owner has accepted only the definition that it was given. */
+/*
+ * Refuses a definition from the time of another owner.  The present owner has accepted only the
+ * definition that it was given, not that role's earlier expressions.
+ */
 void
 past_definition_check_owner(const LakeRelation *relation, const PastDefinition *past)
 {

@@ -10,13 +10,14 @@
 #include "pg/cleanup/past_definitions.h"
 #include "pg/definition/definition.h"
 
-/* Returns the time of a selector of that kind, in milliseconds since 1970. */
+/* Returns the time of a LAKE_SELECT_TIME selector, in milliseconds since 1970. */
 extern int64 past_definition_time(const LakeSelector *selector);
 
 /*
- * Likewise for any selector, which has resolved to snapshot_id.  A tag that was put on the current
- * snapshot stands for that moment, and anything else for the commit of the snapshot.  Raises 55000
- * if the time of a tag is unknown and matters.
+ * Returns the time whose definition a selector stands for, in the same unit.  The selector has
+ * resolved to snapshot_id.  A tag that was put on the current snapshot stands for that moment, and
+ * any other ref or snapshot for the snapshot's commit.  Raises 55000 if the time of a tag is
+ * unknown and matters.
  */
 extern int64 past_definition_time_of(const LakeRelation *relation, const LakeSelector *selector,
 									 int64 snapshot_id);
@@ -36,8 +37,8 @@ extern const LakeSchema *past_definition_schema(const LakeRelation *relation,
 extern void past_definition_check_owner(const LakeRelation *relation, const PastDefinition *past);
 
 /*
- * Calls definition_load(), and adds the key and the fields of *schema.  If some are missing,
- * replaces that with fallback.  Raises 55000 if that lacks them too.
+ * Loads a record's definition with definition_load(), and adds its key and the fields of *schema.
+ * If that schema lacks a column, sets *schema to fallback.  Raises 55000 if that lacks one too.
  */
 extern Definition *past_definition_load(const LakeRelation *relation, const PastDefinition *past,
 										const LakeSchema **schema, const LakeSchema *fallback);

@@ -49,6 +49,7 @@
 #include "pg/util/system_scan.h"
 #include "table/history.h"
 
+/* A table's present definition, and the earlier one that is the goal */
 struct DefinitionRollback
 {
 	const LakeRelation *relation;
@@ -59,7 +60,7 @@ struct DefinitionRollback
 	int32		revived_id;		/* a replaced field that returns, or -1 */
 };
 
- /* How far the sequence of a column has come */
+/* How far the sequence of a column has come */
 typedef struct IssuedIds
 {
 	const char *column;			/* its name in the goal */
@@ -91,6 +92,11 @@ definition_rollback_lock(Oid relid)
 
 /* ---- planning ---- */
 
+/*
+ * Returns the record of the definition that a selector stands for, or NULL if the table has not
+ * been altered since.  Raises an error if it is unknown, as it is for a snapshot of this
+ * transaction.
+ */
 static const PastDefinition *
 find_record(const LakeRelation *relation, const LakeSelector *selector, int64 snapshot_id)
 {
@@ -120,6 +126,7 @@ find_record(const LakeRelation *relation, const LakeSelector *selector, int64 sn
 	return past;
 }
 
+/* Do two columns have the same type and type modifier? */
 static bool
 has_same_type(const DefinedColumn *a, const DefinedColumn *b)
 {
@@ -134,6 +141,7 @@ field_id_of(const DefinedColumn *column)
 	return column->field == NULL ? -1 : column->field->id;
 }
 
+/* Do two columns agree in all that a rollback restores, apart from the name?  b may be NULL. */
 static bool
 is_same_column(const DefinedColumn *a, const DefinedColumn *b)
 {
@@ -146,7 +154,7 @@ is_same_column(const DefinedColumn *a, const DefinedColumn *b)
 		field_id_of(a) == field_id_of(b);
 }
 
-/* Has nothing changed that we would restore? */
+/* Do two definitions have the same columns, constraints and primary key? */
 static bool
 is_unchanged(const Definition *present, const Definition *goal)
 {
@@ -168,6 +176,7 @@ is_unchanged(const Definition *present, const Definition *goal)
 	return is_same && equal(with_key_options(NIL, options), goal->key_options);
 }
 
+/* Do two lake types have the same text form? */
 static bool
 is_same_lake_type(const LakeType *a, const LakeType *b)
 {
@@ -186,6 +195,10 @@ is_widened_in(const LakeSchema *schema, const LakeField *field)
 		!is_same_lake_type(field->type, promoted.type);
 }
 
+/*
+ * Adds a column to rollback->widened if any schema has a wider type for its field (invariant 2).
+ * Raises an error if such a column is generated, since narrow_fields() could not convert it.
+ */
 static void
 plan_narrowing(DefinitionRollback *rollback, DefinedColumn *column)
 {
@@ -205,7 +218,10 @@ plan_narrowing(DefinitionRollback *rollback, DefinedColumn *column)
 		rollback->widened = lappend(rollback->widened, column);
 }
 
-/* Returns the present column that has a field, or one that a conversion has put in its place. */
+/*
+ * Returns the present column that has a field, or one that a conversion has put in its place, or
+ * else NULL.  Sets rollback->revived_id if the field has been replaced.
+ */
 static DefinedColumn *
 find_successor(DefinitionRollback *rollback, const LakeField *field)
 {
@@ -248,7 +264,11 @@ plan_column(DefinitionRollback *rollback, DefinedColumn *column)
 	present->field = field;
 }
 
-/* All branches share the schema.  Rows that were written since need not fit the earlier one. */
+/*
+ * Raises an error if the rows of another branch might not fit the earlier schema, which all
+ * branches will share.  They may lack a restored field, have a wider type in it, or be null where
+ * it becomes required.
+ */
 static void
 check_branches(const DefinitionRollback *rollback, int64 snapshot_id)
 {
@@ -283,6 +303,7 @@ check_branches(const DefinitionRollback *rollback, int64 snapshot_id)
 	}
 }
 
+/* Raises an error if the table has a parent or a child, whose columns would have to change too. */
 static void
 check_inheritance(const LakeRelation *relation)
 {
@@ -333,13 +354,17 @@ definition_rollback_plan(const LakeRelation *relation, const LakeSelector *selec
 
 /* ---- the foreign table ---- */
 
+/* Replaces the foreign table's options for the primary key, or removes them for NIL. */
 static void
 store_key(Oid relid, List *key_options)
 {
 	ddl_store_table_options(relid, with_key_options(GetForeignTable(relid)->options, key_options));
 }
 
-/* ALTER TYPE does not reach a field that is not in the schema. */
+/*
+ * Raises an error if a restored column's composite type no longer matches its field.  ALTER TYPE
+ * does not reach a field while that is not in the schema.
+ */
 static void
 check_composite(const DefinitionRollback *rollback, const DefinedColumn *column)
 {
@@ -390,7 +415,11 @@ read_issued_ids(const DefinitionRollback *rollback)
 	return all;
 }
 
-/* A sequence that is created again must not repeat the ids that its successor has issued. */
+/*
+ * Advances each sequence that has been created again past the IssuedIds of the one that it
+ * replaces, so that it does not repeat them.  That is skipped if the two run in different
+ * directions, or if it would exhaust the new one.
+ */
 static void
 skip_issued_ids(Oid relid, List *issued)
 {
@@ -410,6 +439,10 @@ skip_issued_ids(Oid relid, List *issued)
 	}
 }
 
+/*
+ * Gives the foreign table the earlier definition, and verifies the result, without changing the
+ * lake table.
+ */
 static void
 alter_table(const DefinitionRollback *rollback)
 {
@@ -431,6 +464,7 @@ alter_table(const DefinitionRollback *rollback)
 	identity_restore(&caller);
 }
 
+/* Warns if the columns are not in their former order.  PostgreSQL can add one only at the end. */
 static void
 warn_of_positions(const DefinitionRollback *rollback)
 {
@@ -458,8 +492,11 @@ warn_of_positions(const DefinitionRollback *rollback)
 /* ---- the lake table ---- */
 
 /*
- * A concurrent writer with the newer schema would leave a replaced field without values.  A change
- * of PROPERTY_LAST_FILLED makes its commit fail.
+ * Records the SQL types of the restored columns in the lake table's properties.
+ *
+ * If a replaced field returns, also sets PROPERTY_LAST_FILLED.  A concurrent writer with the newer
+ * schema would leave that field without values, and the change of the property makes its commit
+ * fail.
  */
 static void
 set_properties(const DefinitionRollback *rollback)
@@ -486,6 +523,7 @@ set_properties(const DefinitionRollback *rollback)
 		property_change_add(relation, count, pairs);
 }
 
+/* Adds the change to the earlier lake schema, and to its properties, to the transaction. */
 static void
 set_schema(const DefinitionRollback *rollback)
 {
@@ -499,8 +537,9 @@ set_schema(const DefinitionRollback *rollback)
 }
 
 /*
- * Applies the checks of ALTER TABLE for all that has changed since the command "start".  A domain
- * or an enum can have changed while no column had it.
+ * Checks the rows as ALTER TABLE does, for all that has changed since the command "start".  That
+ * includes a column that gets a user-defined type, because a domain or an enum can have changed
+ * while no column had it.
  */
 static void
 validate(Oid relid, CommandId start)
@@ -534,7 +573,10 @@ validate(Oid relid, CommandId start)
 	PopActiveSnapshot();
 }
 
-/* Invariant 2.  The columns have their types already, so only USING makes this a change. */
+/*
+ * Replaces the widened fields by new ones of the earlier types, with ALTER COLUMN TYPE (invariant
+ * 2).  The columns have those types already, so only USING makes this a change.
+ */
 static void
 narrow_fields(const DefinitionRollback *rollback)
 {
@@ -554,6 +596,7 @@ narrow_fields(const DefinitionRollback *rollback)
 						 actions->data));
 }
 
+/* Error context callback.  arg is the table's name. */
 static void
 name_table(void *arg)
 {

@@ -6,6 +6,7 @@
 
 #include "pg/relation/relation.h"
 
+/* The plan for restoring a table's earlier definition */
 typedef struct DefinitionRollback DefinitionRollback;
 
 /*
@@ -15,10 +16,11 @@ typedef struct DefinitionRollback DefinitionRollback;
 extern void definition_rollback_lock(Oid relid);
 
 /*
- * Finds the definition of such a table, which history_open() has returned, at the time that
- * past_definition_time_of() gives.  Returns NULL if it is the present one.  The result
- * is in the current memory context.  Raises 55000 if it is unknown or does not fit the table's
- * branches, 42501 if it had another owner, and 0A000 for a partition or an inheritance tree.
+ * Plans to restore the definition that a table had at the time that past_definition_time_of()
+ * gives.  The table must have passed definition_rollback_lock(), and come from history_open().
+ * Returns NULL if the definition is the present one.  The result is in the current memory context.
+ * Raises 55000 if the definition is unknown or does not fit the table's branches, 42501 if it had
+ * another owner, and 0A000 for a partition or an inheritance tree.
  */
 extern const DefinitionRollback *definition_rollback_plan(const LakeRelation *relation,
 														  const LakeSelector *selector,

@@ -58,6 +58,7 @@ is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 
 /* ---- rollback ---- */
 
+/* Points main at a snapshot, or empties it for -1, and returns its new head. */
 static int64
 move_head(const LakeRelation *relation, int64 snapshot_id)
 {
@@ -96,6 +97,7 @@ rollback_with_definition(const LakeRelation *relation, int64 snapshot_id,
 	return result;
 }
 
+/* Has the SQL function been called with definition => true?  Some lack that argument. */
 static bool
 wants_definition(FunctionCallInfo fcinfo)
 {
@@ -103,7 +105,10 @@ wants_definition(FunctionCallInfo fcinfo)
 		PG_GETARG_BOOL(ARG_DEFINITION);
 }
 
-/* Waiting for the foreign table while holding the lake table's lock could deadlock. */
+/*
+ * Opens the table of a rollback.  To restore a definition, locks the foreign table first, since
+ * waiting for it while holding the lake table's lock could deadlock.
+ */
 static LakeRelation *
 open_table(FunctionCallInfo fcinfo, const char *function)
 {
@@ -112,7 +117,10 @@ open_table(FunctionCallInfo fcinfo, const char *function)
 	return change_open_ref(fcinfo, function, CHANGE_AS_WRITER);
 }
 
-/* Returns a row of the previous and new IDs. */
+/*
+ * Rolls main back to a snapshot, with the definition if the call asks for it, and advances the
+ * sequences past the restored rows.  Returns a row of the previous and new snapshot IDs.
+ */
 static Datum
 move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
 {
@@ -129,7 +137,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_
 	return change_result(fcinfo, ids, 2);
 }
 
-/* Roll main back to one of its ancestors. */
+/* lake.rollback_to_snapshot(): rolls main back to one of its ancestors. */
 Datum
 lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 {
@@ -187,7 +195,7 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	return best == NULL ? -1 : best->id;
 }
 
-/* Roll main back to its last ancestor before a given time. */
+/* lake.rollback_to_timestamp(): rolls main back to its last ancestor before a given time. */
 Datum
 lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 {
@@ -209,7 +217,7 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
-/* Points main at any snapshot. */
+/* lake.set_current_snapshot(): points main at any snapshot. */
 Datum
 lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
@@ -238,7 +246,10 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 			errhint("Use lake.merge_branch() to combine the changes of both."));
 }
 
-/* The rows that were rewritten while a restored column was dropped would lose their values. */
+/*
+ * Refuses to fast-forward over commits that were made while a column was dropped that has been
+ * restored since.  The rows that they rewrote would lose their values in it.
+ */
 static void
 check_unseen_fields(const LakeRelation *relation, const char *branch, LineageStep run)
 {
@@ -254,7 +265,7 @@ check_unseen_fields(const LakeRelation *relation, const char *branch, LineageSte
 				errhint("Use lake.merge_branch() or lake.cherrypick_snapshot(), which keep them."));
 }
 
-/* Advance a branch to the snapshot of another ref. */
+/* lake.fast_forward(): advances a branch to the snapshot of another ref. */
 Datum
 lakefdw_fast_forward(PG_FUNCTION_ARGS)
 {

@@ -12,7 +12,10 @@
  */
 extern int64 rollback_main(const LakeRelation *relation, int64 snapshot_id);
 
-/* Likewise, but also applies the result of definition_rollback_plan(), which can be NULL. */
+/*
+ * Like rollback_main(), but also restores a definition from definition_rollback_plan(), unless that
+ * is NULL.  Does not report added and dropped columns.
+ */
 extern int64 rollback_with_definition(const LakeRelation *relation, int64 snapshot_id,
 									  const DefinitionRollback *definition);
 

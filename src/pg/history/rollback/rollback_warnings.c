@@ -16,7 +16,10 @@
 #include "table/history.h"
 #include "table/lineage/copied_rows.h"
 
-/* The keys are those of the Java classes SparkWrite, IcebergFilesCommitter and Coordinator. */
+/*
+ * The streaming writers, and the summary keys that they write.  The keys are those of the Java
+ * classes SparkWrite, IcebergFilesCommitter and Coordinator.
+ */
 static const struct
 {
 	const char *name;
@@ -27,6 +30,7 @@ static const struct
 	{"Kafka Connect", "kafka.connect.offsets."},
 };
 
+/* Does a snapshot's summary have a key that begins with this prefix? */
 static bool
 has_key_prefix(const SnapshotInfo *info, const char *prefix)
 {
@@ -38,7 +42,11 @@ has_key_prefix(const SnapshotInfo *info, const char *prefix)
 	return false;
 }
 
-/* A streaming writer shows in the newest commits, but any commit may have moved rows. */
+/*
+ * Returns the part of the history to search for the commits that a rollback to to_id undoes.  A
+ * streaming writer shows in the newest commits.  But in a partition, any commit may have moved
+ * rows, so we need all since that snapshot.
+ */
 static const HistoryView *
 undone_history(const LakeRelation *relation, int64 to_id)
 {
