@@ -136,6 +136,7 @@ find_omission(Oid relid)
 	static const LakeOpen how = {.without_columns = true};
 	const LakeRelation *relation;
 	const LakeSelector *selector;
+	bool		shows_main;
 
 	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE)
 		return warn_of_outside_partition(relid) ?
@@ -147,8 +148,9 @@ find_omission(Oid relid)
 		return "Omitted: it is a mirror.";
 	relation = lake_relation_create(relid, &how);
 	selector = &relation->options->selector;
-	if (selector->kind != LAKE_SELECT_CURRENT &&
-		!(selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0))
+	shows_main = selector->kind == LAKE_SELECT_CURRENT ||
+		(selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0);
+	if (!shows_main)
 		return "Omitted: it shows another version than branch \"main\".";
 	if (relation->catalog->read_only_hint != NULL ||
 		!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))

@@ -579,9 +579,10 @@ apply_files(const Picker *picker)
 {
 	const Pick *pick = picker->pick;
 	const LakeRelation *head = pick->head;
+	LakeArena  *arena = lake_current_arena();
+	bool		has_one_commit = pick->first_id == pick->source_id;
 	bool		is_single = picker->plan.method == PICK_FILES ||
-		(pick->first_id == pick->source_id &&
-	 table_lists_snapshot(lake_current_arena(), head->table, head->store, pick->source_id));
+		(has_one_commit && table_lists_snapshot(arena, head->table, head->store, pick->source_id));
 	HistoryChange change = {
 		.kind = is_single ? HISTORY_CHERRYPICK : HISTORY_MOVE_BRANCH,
 		.ref = pick->into,

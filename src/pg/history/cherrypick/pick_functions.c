@@ -55,9 +55,11 @@ warn_if_partial(const Pick *pick)
 		const SnapshotInfo *parent = info->has_parent ?
 			snapshot_index_find(index, info->parent_id) : NULL;
 		bool		is_first = info->id == pick->first_id;
+		bool		follows_last = parent != NULL && parent->id == pick->source_id;
 
-		if (parent == NULL || is_current[parent - index->snapshots] ||
-			(!is_first && parent->id != pick->source_id) ||
+		if (parent == NULL || !(is_first || follows_last))
+			continue;
+		if (is_current[parent - index->snapshots] ||
 			!history->committed_together(arena, table, parent, info))
 			continue;
 		ereport(WARNING,

@@ -85,11 +85,12 @@ restore_require_chain(const LakeRelation *relation, const char *function)
 int64
 restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 {
+	bool		moves_main = change->kind == HISTORY_MOVE_BRANCH &&
+		strcmp(change->ref, "main") == 0;
 	bool		has_moved;
 	int64		result;
 
-	if (format_stages_rows(relation->table->format) && change->kind == HISTORY_MOVE_BRANCH &&
-		strcmp(change->ref, "main") == 0 && change->snapshot_id != -1)
+	if (format_stages_rows(relation->table->format) && moves_main && change->snapshot_id != -1)
 	{
 		restore_by_copying(relation, change->snapshot_id);
 		return change->snapshot_id;

@@ -575,9 +575,10 @@ check_log(const CommitSelection *selection, const LakeRelation *relation,
 	for (size_t i = 1; i < count; i++)
 	{
 		const SnapshotInfo *info = snapshot_index_find(index, log[i].snapshot_id);
+		bool		is_in_period = log[i].timestamp_ms > period.since_ms &&
+			log[i - 1].timestamp_ms < period.until_ms;
 
-		if (log[i].timestamp_ms <= period.since_ms || log[i - 1].timestamp_ms >= period.until_ms ||
-			info == NULL || info->parent_id == log[i - 1].snapshot_id)
+		if (!is_in_period || info == NULL || info->parent_id == log[i - 1].snapshot_id)
 			continue;
 		if (table_log_has_gap(lake_current_arena(), relation->table, relation->store, &log[i - 1],
 							  &log[i]))

@@ -70,8 +70,10 @@ computed_columns_missing(const ComputedColumns *computed, const TaskReader *read
 
 	for (int i = 0; i < computed->columns.count; i++)
 	{
-		if ((bms_is_member(i, computed->generated) || bms_is_member(i, computed->filled)) &&
-			task_reader_lacks_column(reader, i))
+		bool		is_computed = bms_is_member(i, computed->generated) ||
+			bms_is_member(i, computed->filled);
+
+		if (is_computed && task_reader_lacks_column(reader, i))
 			missing = bms_add_member(missing, i);
 	}
 	return missing;

@@ -208,12 +208,15 @@ require_same_id(const MergedRow *row, const RowVersion *old, const LakeBytes *ot
 static void
 merge_insert(MergedRow *row, const RowVersion *new)
 {
-	row->is_touched = row->origin != NULL;
-	if (row->origin != NULL)
+	bool		is_taken = row->origin != NULL;
+	bool		is_uncontested = !is_taken && row->disputed == NULL;
+
+	row->is_touched = is_taken;
+	if (is_taken)
 		row->merge->occupied += hash_xxh64(new->rows->key.data, new->rows->key.len, new->position);
-	if (row->origin != NULL && is_equal(row, row->cells, new->cells, new->missing))
+	if (is_taken && is_equal(row, row->cells, new->cells, new->missing))
 		row->merge->present++;
-	else if ((row->origin == NULL && row->disputed == NULL) || resolve_conflict(row, NULL, new))
+	else if (is_uncontested || resolve_conflict(row, NULL, new))
 		take_version(row, new);
 }
 
@@ -343,13 +346,14 @@ merge_change(MergedRow *row, const RowVersion *old, const RowVersion *new)
 static Bitmapset *
 find_disputed(const MergedRow *row, const RowVersion *old)
 {
+	bool		is_inserted_or_deleted = (old == NULL) != (row->origin == NULL);
 	Bitmapset  *columns = NULL;
 
 	if (old == NULL && row->origin == NULL)
 		return NULL;
 	for (int i = 0; i < row->merge->change->columns.count; i++)
 	{
-		if (old == NULL || row->origin == NULL ||
+		if (is_inserted_or_deleted ||
 			(differs(row, i, row->cells, old->cells) && !bms_is_member(i, old->missing)))
 			columns = bms_add_member(columns, i);
 	}
@@ -463,8 +467,9 @@ static void
 merge_key(MergedRow *row, const RowVersion *group, int count)
 {
 	const KeyMerge *merge = row->merge;
+	int			current_set = list_length(merge->steps) * SETS_PER_STEP;
 
-	if (group[count - 1].set == list_length(merge->steps) * SETS_PER_STEP)
+	if (group[count - 1].set == current_set)
 	{
 		row->current = &group[--count];
 		take_version(row, row->current);

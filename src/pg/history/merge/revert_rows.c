@@ -226,6 +226,7 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 	RevertedRows *result = &reverter->result;
 	RowConflicts *conflicts = &result->conflicts;
 	RowSet	   *lost = conflicts->base;
+	bool		all_have_ids;
 
 	change->removals = origins->surviving;
 	change->additions = origins->removed;
@@ -266,8 +267,8 @@ revert_traced(Reverter *reverter, const RowOrigins *origins)
 		return;
 
 	/* Without a key, row ids may relate the versions of a row. */
-	if (conflicts->key.count == 0 && has_row_ids(change, lost) &&
-		has_row_ids(change, change->additions) &&
+	all_have_ids = has_row_ids(change, lost) && has_row_ids(change, change->additions);
+	if (conflicts->key.count == 0 && all_have_ids &&
 		can_pair_by_id(change, reverter->path, change->additions))
 		conflicts->key = row_change_id_key(change);
 	if (reverter->action == RESOLVE_ERROR && conflicts->key.count > 0)

@@ -222,8 +222,9 @@ find_null(const LakeField *field, const LakeVector *vector, uint32 row)
 		return field->required ? field : NULL;
 	for (int i = 0; lake_type_is_nested(type) && i < type->field_count; i++)
 	{
-		uint32		first = vector->layout == VECTOR_STRUCT ? row : vector->offsets[row];
-		uint32		end = vector->layout == VECTOR_STRUCT ? row + 1 : vector->offsets[row + 1];
+		bool		is_struct = vector->layout == VECTOR_STRUCT;
+		uint32		first = is_struct ? row : vector->offsets[row];
+		uint32		end = is_struct ? row + 1 : vector->offsets[row + 1];
 
 		for (uint32 j = first; j < end && found == NULL; j++)
 			found = find_null(&type->fields[i], vector->children[i], j);

@@ -66,8 +66,10 @@ static inline BranchEntry
 row_change_entry(const RowChange *change)
 {
 	/* A generated column may belong to the key. */
-	return change->additions->count > 0 || change->merged.inserts ||
-		!bms_is_empty(change->computed->generated) ? ENTRY_COPIED_ROWS : ENTRY_UPDATED_ROWS;
+	bool		may_add_keys = change->additions->count > 0 || change->merged.inserts ||
+		!bms_is_empty(change->computed->generated);
+
+	return may_add_keys ? ENTRY_COPIED_ROWS : ENTRY_UPDATED_ROWS;
 }
 
 /* The three versions of the rows that stand in the way of a change */

@@ -199,9 +199,9 @@ static void
 follow_copies(Tracker *tracker, Step *step)
 {
 	CopiedRows	copied = step->copied;
-	bool		is_trusted = step->is_in_range || step->commit->is_reverted ||
-		step->commit->spares_range ||
-		copied.count == COPIED_ALL || copied.deleted != NULL;
+	bool		knows_copies = copied.count == COPIED_ALL || copied.deleted != NULL;
+	bool		is_trusted = knows_copies || step->is_in_range || step->commit->is_reverted ||
+		step->commit->spares_range;
 	bool		is_complete = step->is_in_range || (copied.count > 0 && copied.deleted == NULL);
 	const RowSet *deleted = find_deleted(step, &copied);
 	RowSet	   *sources[ROW_KINDS];
@@ -375,9 +375,10 @@ static void
 choose_values(const Tracker *tracker, Step *step, const LakeSnapshot *base)
 {
 	const RowColumns *columns = tracker->columns;
-	const LakeSchema *old = base == NULL || step->copied.count != COPIED_ALL ? NULL :
-		relation_snapshot_schema(tracker->source->relation, base->id);
+	const LakeSchema *old = NULL;
 
+	if (base != NULL && step->copied.count == COPIED_ALL)
+		old = relation_snapshot_schema(tracker->source->relation, base->id);
 	step->values = palloc((columns->count + 1) * sizeof *step->values);
 	for (int i = 0; i < columns->count; i++)
 	{
@@ -473,9 +474,10 @@ follow_commit(Tracker *tracker, StepWindow *window, int index, const PathCommit 
 	bool		has_rows = tracker->own->count + tracker->twins->count > 0;
 	bool		only_appends = snapshot_has_operation(&commit->info, "append") &&
 		commit->base_id == commit->info.parent_id;
+	bool		may_remove_ours = has_rows && !only_appends;
 	const LakeSnapshot *base;
 
-	if (!is_needed && !commit->may_readd && (!has_rows || only_appends))
+	if (!is_needed && !commit->may_readd && !may_remove_ours)
 		return false;
 	if (plan == NULL)
 		step_window_advance(window, commit->info.id);

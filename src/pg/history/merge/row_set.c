@@ -315,8 +315,10 @@ row_set_add_difference(RowSet *removed, RowSet *added, const LakeSnapshot *befor
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];
+		const RowSet *set = file->is_added ? added : removed;
+		bool		needs_positions = filter != NULL || !is_whole(file);
 
-		if ((file->is_added ? added : removed) != NULL && (filter != NULL || !is_whole(file)))
+		if (set != NULL && needs_positions)
 			task_reader_declare(source.reader, file->task, file->other);
 	}
 	for (int i = 0; i < plan->file_count; i++)
@@ -387,9 +389,10 @@ row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 	for (const FileRows *other = which->files; other != NULL; other = other->next)
 	{
 		const FileRows *file = bytes_map_find(&set->by_path, other->key);
+		bool		has_whole_file = file != NULL && file->count > 0 && file->positions == NULL;
+		bool		moves_part = other->count > 0 && other->positions != NULL;
 
-		if (file != NULL && file->count > 0 && file->positions == NULL &&
-			other->count > 0 && other->positions != NULL)
+		if (has_whole_file && moves_part)
 			task_reader_declare(file->source->reader, file->task, NULL);
 	}
 	for (const FileRows *other = which->files; other != NULL; other = other->next)
@@ -413,6 +416,7 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 {
 	const LakeTable *table = files->relation->table;
 	LakeArena  *arena = lake_current_arena();
+	bool		is_partitioned = table->spec_count != 1 || table->specs[0].field_count > 0;
 	bool		is_lacking = set == NULL;
 	LAKE_ARRAY(FilePartition) partitions;
 	PlanRequest request = {0};
@@ -433,7 +437,7 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 	}
 	if (!is_lacking || files->is_complete)
 		return;
-	if (set != NULL && (table->spec_count != 1 || table->specs[0].field_count > 0))
+	if (set != NULL && is_partitioned)
 		request = (PlanRequest) {.partitions = partitions.items,
 								 .partition_count = partitions.count};
 	plan = table->format->plan(arena, table, files->relation->store, files->snapshot, &request);

@@ -85,9 +85,11 @@ prepare_columns(RowVersions *versions)
 	for (int i = 0; i < count; i++)
 	{
 		const LakeField *field = versions->reader.fields[i];
+		LakeTypeKind kind = field->type->kind;
+		bool		needs_digest = lake_type_is_nested(field->type) || kind == LAKE_VARIANT ||
+			kind == LAKE_FLOAT || kind == LAKE_DOUBLE;
 
-		if (lake_type_is_nested(field->type) || field->type->kind == LAKE_VARIANT ||
-			field->type->kind == LAKE_FLOAT || field->type->kind == LAKE_DOUBLE)
+		if (needs_digest)
 		{
 			versions->columns[i].digester =
 				row_digester_create(arena, &versions->reader.fields[i], 1);
@@ -180,7 +182,8 @@ static void
 sort_batch(RowVersions *versions, const LakeBatch *batch, int flags)
 {
 	uint32		count = select_rows(versions, batch, (flags & VERSIONS_KNOWN_KEYS) == 0);
-	int			width = count == 0 || (flags & VERSIONS_NO_VALUES) ? 0 : versions->reader.count;
+	bool		reads_values = count > 0 && (flags & VERSIONS_NO_VALUES) == 0;
+	int			width = reads_values ? versions->reader.count : 0;
 	const VersionColumn *columns = versions->columns;
 	LakeBuffer *out = &versions->buffer;
 

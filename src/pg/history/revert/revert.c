@@ -204,7 +204,8 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		bool		is_rollback = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
 		bool		removes_rows = snapshot_has_operation(info, "overwrite") ||
 			snapshot_has_operation(info, "delete");
-		const LakeSnapshot *parent = path->commits[i].is_selected && (is_rollback || removes_rows) ?
+		bool		restores_rows = path->commits[i].is_selected && (is_rollback || removes_rows);
+		const LakeSnapshot *parent = restores_rows ?
 			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
 		const char *hint = info->has_parent ?
 			"Use lake.rollback_to_snapshot() to return to its parent." :
@@ -286,6 +287,7 @@ find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
 	ChangePlan *plan = palloc0(sizeof *plan);
 	ChangedFile *files = palloc(all->file_count * sizeof *files);
 	uint64		rows = 0;
+	bool		is_confirmed;
 
 	for (int i = 0; i < all->file_count; i++)
 	{
@@ -296,8 +298,9 @@ find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
 	}
 	plan->files = files;
 	plan->added_count = plan->file_count;
-	return summary_equals(info, "added-data-files", plan->file_count) &&
-		summary_equals(info, "added-records", rows) ? plan : NULL;
+	is_confirmed = summary_equals(info, "added-data-files", plan->file_count) &&
+		summary_equals(info, "added-records", rows);
+	return is_confirmed ? plan : NULL;
 }
 
 /*

@@ -58,13 +58,15 @@ is_candidate(const char *record, Oid relid, List *options)
 {
 	const char *name = options_find(options, "table");
 	const char *ref = options_find(options, "ref");
+	bool		may_be_listed =
+		transaction_record_may_have(record, options_find(options, "table_uuid")) ||
+		transaction_record_may_have(record, options_find(options, "location")) ||
+		transaction_record_may_have(record, name != NULL ? name : get_rel_name(relid));
+	bool		has_fixed_version = options_find(options, "metadata_location") != NULL ||
+		options_find(options, "snapshot") != NULL || options_find(options, "as_of") != NULL;
+	bool		is_on_main = ref == NULL || strcmp(ref, "main") == 0;
 
-	return (transaction_record_may_have(record, options_find(options, "table_uuid")) ||
-			transaction_record_may_have(record, options_find(options, "location")) ||
-			transaction_record_may_have(record, name != NULL ? name : get_rel_name(relid))) &&
-		options_find(options, "metadata_location") == NULL &&
-		options_find(options, "snapshot") == NULL && options_find(options, "as_of") == NULL &&
-		(ref == NULL || strcmp(ref, "main") == 0);
+	return may_be_listed && !has_fixed_version && is_on_main;
 }
 
 /* Returns the sorted OIDs of the foreign tables that pass the record's filter. */

@@ -178,6 +178,7 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	for (size_t i = 0; i < count; i++)
 	{
 		const SnapshotInfo *info = lineage[i];
+		int64		limit_ms;
 
 		/* The format knows whether the answer depends on the unknown time. */
 		if (info->timestamp_ms == LAKE_UNKNOWN_TIME)
@@ -187,8 +188,8 @@ find_before(const LakeRelation *relation, TimestampTz time)
 		}
 
 		/* Round up, so that a fraction of a millisecond counts as later. */
-		if (info->timestamp_ms <
-			selector.time_us / 1000 + (selector.time_us % 1000 > 0) &&
+		limit_ms = selector.time_us / 1000 + (selector.time_us % 1000 > 0);
+		if (info->timestamp_ms < limit_ms &&
 			(best == NULL || info->timestamp_ms > best->timestamp_ms))
 			best = info;
 	}
