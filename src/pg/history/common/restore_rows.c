@@ -205,6 +205,8 @@ restore_conflict_action(FunctionCallInfo fcinfo, int argument, ConflictAction la
 	const char *name = PG_ARGISNULL(argument) ? names[0] :
 		text_to_cstring(PG_GETARG_TEXT_PP(argument));
 
+	/* The hint lists the values for only these. */
+	Assert(last == RESOLVE_OVERWRITE || last == RESOLVE_MATCH);
 	for (int i = 0; i <= (int) last; i++)
 	{
 		if (pg_strcasecmp(name, names[i]) == 0)

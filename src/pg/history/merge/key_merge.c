@@ -95,6 +95,7 @@ merge_step_create(const RowChange *change, const LakeSnapshot *base, const Chang
 	MergeStep  *step = palloc(sizeof *step);
 	RowSet	   *rewritten = row_set_create(change->source);
 
+	Assert(0 <= compared && compared <= change->columns.count + change->columns.has_lineage);
 	step->base = base;
 	step->old = row_set_create(change->source);
 	step->new = row_set_create(change->incoming);
@@ -416,6 +417,9 @@ apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 		new = sets[SET_NEW];
 		has_change = true;
 	}
+
+	/* is_mergeable() has found a step that changes the key. */
+	Assert(has_change);
 	merge_change(row, old, new);
 	bms_free(row->disputed);
 }

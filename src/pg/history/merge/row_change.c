@@ -151,6 +151,7 @@ row_key_filter(RowKey key, const RowSet *rows)
 	RowReader	keys = {arena, key.fields, key.count, true};
 	LakeBatch	batch;
 
+	Assert(key.count > 0);
 	if (rows->count > MAX_FILTER_KEYS || key.fields[0]->id == LAKE_FIELD_ROW_ID)
 		return NULL;
 	for (const FileRows *file = rows->files; file != NULL; file = file->next)

@@ -449,6 +449,8 @@ end_step(Tracker *tracker, Step *step)
 		MemoryContext caller = MemoryContextSwitchTo(tracker->context);
 		RowOrigins *result = &tracker->result;
 
+		/* No row is ours before the first selected commit. */
+		Assert(step->index > tracker->path->range.first);
 		if (result->lost[step->index] == NULL)
 			result->lost[step->index] = row_set_create(tracker->source);
 		row_set_add(result->lost[step->index], step->rows[REMOVED_OWN]);
@@ -790,6 +792,8 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 		}
 	};
 
+	Assert(path->commits[path->range.first].is_selected);
+	Assert(wanted == NULL || key.count > 0);
 	follow_commits(&tracker, path->range.first, path->range.last, first);
 	if (wanted != NULL)
 		tracker.own = row_set_semijoin(key, tracker.own, wanted);
