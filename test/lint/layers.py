@@ -40,7 +40,7 @@ LAYERS = """
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown/quals pg/pushdown pg/document
     pg/transaction
-    pg/executor/scan pg/executor/modify | pg/planner pg/planner/hooks
+    pg/executor/changelog pg/executor/scan pg/executor/modify | pg/planner pg/planner/hooks
     pg/merge
     pg/ddl/table pg/ddl
     pg/functions

@@ -19,7 +19,7 @@
 #include "base/sort.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
-#include "pg/executor/scan/changelog_parts.h"
+#include "pg/executor/changelog/changelog_parts.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/inspect/planned_call.h"
 #include "pg/planner/time_travel.h"

@@ -28,7 +28,7 @@
 #include "compute/row_match.h"
 #include "data/read/task_difference.h"
 #include "data/read/task_reader.h"
-#include "pg/executor/scan/changelog_match.h"
+#include "pg/executor/changelog/changelog_match.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"

@@ -4,7 +4,7 @@
 #ifndef LAKE_CHANGELOG_AHEAD_H
 #define LAKE_CHANGELOG_AHEAD_H
 
-#include "pg/executor/scan/changelog_match.h"
+#include "pg/executor/changelog/changelog_match.h"
 #include "pg/pushdown/changelog_part.h"
 
 typedef struct ChangeReadAhead ChangeReadAhead;

@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "data/read/excerpt.h"
 #include "data/read/task_difference.h"
-#include "pg/executor/scan/changelog_ahead.h"
+#include "pg/executor/changelog/changelog_ahead.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 #include "table/lineage/lineage.h"

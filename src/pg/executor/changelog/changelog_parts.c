@@ -13,7 +13,7 @@
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
-#include "pg/executor/scan/changelog_parts.h"
+#include "pg/executor/changelog/changelog_parts.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/relation/privilege.h"
