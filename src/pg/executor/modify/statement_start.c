@@ -27,6 +27,7 @@
 
 #include "pg/executor/modify/statement_start.h"
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_open.h"
 #include "pg/pending/statement.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"

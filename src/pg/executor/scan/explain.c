@@ -24,6 +24,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_cache.h"
 #include "pg/executor/scan/scan_filter.h"
+#include "pg/executor/scan/scan_open.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/version_args.h"

@@ -20,6 +20,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_open.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/split_size.h"
 #include "pg/relation/relation.h"

@@ -19,6 +19,7 @@
 #include "pg/executor/scan/scan_aggregate.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_column.h"
+#include "pg/executor/scan/scan_open.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/min_max.h"
 

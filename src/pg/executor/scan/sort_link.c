@@ -20,6 +20,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
+#include "pg/executor/scan/scan_translate.h"
 #include "pg/executor/scan/sort_link.h"
 #include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"

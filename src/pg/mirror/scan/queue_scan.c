@@ -34,6 +34,7 @@
 #include "base/sort.h"
 #include "pg/config/guc.h"
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_translate.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pushdown/evaluation.h"

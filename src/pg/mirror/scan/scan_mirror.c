@@ -38,6 +38,8 @@
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_member.h"
+#include "pg/executor/scan/scan_open.h"
+#include "pg/executor/scan/scan_translate.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"

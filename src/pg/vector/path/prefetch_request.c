@@ -11,6 +11,7 @@
 #include "optimizer/optimizer.h"
 
 #include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_translate.h"
 #include "pg/planner/hooks/query_tables.h"
 #include "pg/pushdown/early_error.h"
 #include "pg/util/compat.h"
