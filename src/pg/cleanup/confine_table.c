@@ -141,8 +141,8 @@ delete_record(const LakeServerOptions *server, const char *metadata_directory)
 }
 
 /*
- * A record keeps the row that contains its own metadata directory, since an empty record would
- * confine nothing.
+ * Deletes the rows of confinement records that overlap a directory.  A record keeps the row that
+ * contains its own metadata directory, since an empty record would confine nothing.
  */
 void
 confine_revoke(const LakeServerOptions *server, const char *directory)

@@ -554,7 +554,10 @@ holds_forget_ended(const LakeRelation *committed)
 
 /* ---- the holder ---- */
 
-/* Like the update script, trusts a UUID only if a single managed table has it. */
+/*
+ * Fills in the missing directories of clones' holds from the catalog.  Like the update script, it
+ * trusts a UUID only if a single managed table has it.
+ */
 void
 holds_record_directories(Oid server)
 {

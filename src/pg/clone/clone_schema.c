@@ -57,7 +57,6 @@ typedef struct SchemaCloner
 	CloneSource source;
 } SchemaCloner;
 
- /* omission is why the relation was left out, or NULL. */
 /* Adds the result row for a relation.  omission says why it was left out, or is NULL. */
 static void
 report(const SchemaCloner *cloner, const char *name, const char *omission)

@@ -426,7 +426,6 @@ typedef struct ConstraintTrial
 	Definition	part;			/* with one constraint, or only the key */
 } ConstraintTrial;
 
- /* clone_try callback */
 /* Adds and validates the part of a ConstraintTrial.  This is a clone_try callback. */
 static void
 add_constraint(void *arg)
@@ -474,10 +473,6 @@ typedef struct PastTrial
 	const char *problem;
 } PastTrial;
 
- /*
-  * clone_try callback.  Even without its expressions, a definition tells
-  * which columns to clone.
-  */
 /*
  * Creates the foreign table of a PastTrial with the definition that was recorded for the selected
  * time.  This is a clone_try callback.  It selects the lake schema of the record first, so that the

@@ -154,10 +154,6 @@ typedef struct IdAdvance
 	SequencePosition first_unreserved;	/* none of them is before this */
 } IdAdvance;
 
- /*
-  * Returns the rows of one side that match a filter, and whose ids no removed
-  * row has had.
-  */
 /*
  * Returns the rows that one side has gained since the base, and that match a filter.  A row is left
  * out if a removed row had the same value in the id field, since it was then only updated or

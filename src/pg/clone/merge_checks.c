@@ -194,8 +194,8 @@ merge_check_definitions(const TableMerge *merge, const Definition *source)
 }
 
 /*
- * Merging an unchanged clone of an earlier version is probably an attempt to restore its rows.  The
- * merge would find no changes and discard those rows instead, so this refuses it.
+ * Refuses to merge an unchanged clone of an earlier version.  That is probably an attempt to
+ * restore its rows, but the merge would find no changes and discard those rows instead.
  */
 void
 merge_check_past(const TableMerge *merge)

@@ -44,7 +44,6 @@ typedef struct Lineage
 	bool		is_complete;	/* false after an expiration or a rollback */
 } Lineage;
 
- /* Unless is_detailed, one commit can stand for a history segment. */
 /*
  * Returns the commits of one side since the base, newest first.  Unless is_detailed, one commit can
  * stand for a whole history segment.

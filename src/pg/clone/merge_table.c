@@ -446,10 +446,7 @@ typedef struct MergeTask
 	bool		is_rehearsed;
 } MergeTask;
 
- /*
-  * Will the clone's lake table probably be replaced, because either side has
-  * changed?
-  */
+/* Will the clone's lake table probably be replaced, because either side has changed? */
 static bool
 expects_reset(const TableMerge *merge)
 {

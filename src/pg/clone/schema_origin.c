@@ -48,7 +48,7 @@ static const char *const indexes[] = {
 	[ORIGIN_SOURCE] = "schema_origins_source"
 };
 
- /* Replaces a schema's name in all rows, or deletes them if "to" is NULL. */
+/* Replaces a schema's name in all rows, or deletes them if "to" is NULL. */
 static void
 rename_schema(const char *from, const char *to)
 {

@@ -58,12 +58,8 @@ typedef struct Transfer
 	ArrayIterator input;		/* NULL while saving */
 } Transfer;
 
- /* ---- the array ---- */
+/* ---- the array ---- */
 
- /*
-  * Each of these either saves a value and returns it, or ignores it and
-  * returns the loaded one.
-  */
 /*
  * Transfers one element, which may be NULL.  While saving, appends the value and returns it.  While
  * loading, ignores the value and returns the next element.
@@ -522,8 +518,9 @@ report_omissions(const SavedDefinition *saved, const char *name)
 }
 
 /*
- * Only reports the former grants, and does not repeat them.  One may have been revoked since, as by
- * DROP OWNED, which cannot see the saved definition.
+ * Creates a table from its saved definition.  The former grants are only reported, and not
+ * repeated, because one may have been revoked since, as by DROP OWNED, which cannot see the saved
+ * definition.
  */
 Oid
 definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid owner)

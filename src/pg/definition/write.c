@@ -59,7 +59,7 @@ typedef struct DefinitionWriter
 	bool		is_extending;	/* are columns added one at a time? */
 } DefinitionWriter;
 
- /* ---- commands ---- */
+/* ---- commands ---- */
 
 static char *
 alter_command(Oid relid, const char *action)

@@ -254,7 +254,10 @@ rehearse_expected(LakeRelation *relation, const LakeOpen *how)
 		(void) outage_try(relation->server_oid, NEED_POSSIBLE, rehearse_batch, relation);
 }
 
-/* A function in USING would see only the rows converted so far. */
+/*
+ * Raises an error if ALTER COLUMN TYPE is converting the table's rows.  A function in USING would
+ * see only the rows converted so far.
+ */
 static void
 check_not_converting(const LakeRelation *relation)
 {

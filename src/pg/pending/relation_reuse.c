@@ -200,7 +200,10 @@ may_reuse(const LakeRelation *relation)
 		relation->selector.kind == LAKE_SELECT_CURRENT;
 }
 
-/* Invariant 4.  The cache exceeds its limit only by entries that are pinned. */
+/*
+ * Is a relation small enough to stay idle, and is the metadata cache within its limit (invariant
+ * 4)?  The cache exceeds that only by entries that are pinned.
+ */
 static bool
 fits_in_memory(const ReusableRelation *reusable)
 {

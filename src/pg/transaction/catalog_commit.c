@@ -389,10 +389,9 @@ commit_all(EntryCommit *entries, int count)
 }
 
 /*
- * The work is done in a subtransaction, so that a rollback can undo the
- * updates and release the locks if an entry is stale.  We must close it
- * before rethrowing an error, or the session would be left inside a
- * transaction.
+ * Commits the entries in a subtransaction, so that a rollback can undo the updates and release the
+ * locks if an entry is stale.  We must close it before rethrowing an error, or the session would be
+ * left inside it.
  */
 const EntryCommit *
 entries_commit(EntryCommit *entries, int count)
