@@ -85,6 +85,7 @@ evaluate_selector(LakeScan *scan, LakeSelector *selector)
 	MemoryContextSwitchTo(old_context);
 }
 
+/* Do two selectors have the same value? */
 static bool
 is_same_selector(const LakeSelector *a, const LakeSelector *b)
 {
@@ -106,6 +107,7 @@ is_locked(const LakeScan *scan)
 	return mark != NULL && mark->strength != LCS_NONE && estate->es_epq_active == NULL;
 }
 
+/* Returns the plan's LAKE_PRIVATE_TARGET, which is NIL unless the statement changes the rows. */
 static List *
 target_of(const LakeScan *scan)
 {
@@ -215,6 +217,9 @@ apply_selector(LakeScan *scan)
 
 /* ---- startup and row locks ---- */
 
+/*
+ * Will the statement lock or change the rows that this scan returns?  Not in EXPLAIN or a recheck.
+ */
 static bool
 locks_or_changes_rows(const LakeScan *scan)
 {
@@ -443,7 +448,10 @@ scan_selector(LakeScan *scan, LakeSelector *selector)
 		*selector = scan->version.relation->selector;
 }
 
-/* The scan may be in a branch that is not taken, so such an error must wait for its first row. */
+/*
+ * Does evaluating the selector at startup fail?  The scan may be in a branch that is not taken, so
+ * such an error must wait for its first row.
+ */
 static bool
 selector_fails(LakeScan *scan)
 {

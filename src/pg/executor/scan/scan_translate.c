@@ -57,6 +57,7 @@ scan_has_unknown_param(Node *node, void *arg)
 	return expression_tree_walker(node, scan_has_unknown_param, arg);
 }
 
+/* The arguments and the result of compute_value() */
 typedef struct ValueRequest
 {
 	ExprContext *econtext;
@@ -65,6 +66,7 @@ typedef struct ValueRequest
 	bool	   *is_null;
 } ValueRequest;
 
+/* Evaluates the expression of a ValueRequest.  This is an early_try callback. */
 static void
 compute_value(void *arg)
 {
