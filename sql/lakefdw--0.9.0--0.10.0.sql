@@ -46,8 +46,18 @@ WHERE q.table_uuid = d.table_uuid AND q.queued_at = d.dropped_at AND q.kind = 'm
 
 -- ---- dumps and restores ----
 
-CREATE FUNCTION lake_private.lakefdw_admit_entry() RETURNS trigger
-  AS 'MODULE_PATHNAME' LANGUAGE C;
+-- Creates the first function that the old library lacks.  That library checks the version only
+-- after this script, by when PostgreSQL would have complained of a missing symbol.
+DO $$
+BEGIN
+  CREATE FUNCTION lake_private.lakefdw_admit_entry() RETURNS trigger
+    AS 'MODULE_PATHNAME' LANGUAGE C;
+EXCEPTION WHEN undefined_function THEN
+  RAISE object_not_in_prerequisite_state USING
+    MESSAGE = 'version 0.10.0 of extension "lakefdw" is newer than the loaded library',
+    HINT = 'Restart the server, or reconnect if the library is not preloaded.';
+END
+$$;
 COMMENT ON FUNCTION lake_private.lakefdw_admit_entry() IS
   'internal: releases the catalog if a row comes from a dump or a subscription, or else cancels the purge of its table';
 
