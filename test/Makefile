@@ -84,7 +84,7 @@ check-hudi-versions: test-deps
 	@test/interop/hudi_writes.sh $(VERSIONS)
 
 check-update: test-deps
-	@test/remote/update.sh
+	@test/remote/update.sh $(or $(FROM),0.9.0)
 
 interop: test-deps
 	@test/interop/run.sh services flink spark4 unity

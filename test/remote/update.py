@@ -1,4 +1,4 @@
-"""Updates a database that the library of 0.8.0 has written.  update.sh runs this script."""
+"""Updates a database that the library of OLD_VERSION has written.  update.sh runs this script."""
 
 import os
 import pathlib
@@ -9,18 +9,23 @@ import s3_client
 import update_clones
 import update_later
 import update_mirrors
+import update_obstacles
 import update_replication
+import update_segments
 import update_state
 from aws_harness import AwsTest
 from checks import check, check_equal, finish
 from harness import LakeTest, Session, option_list, s3_credentials, server_options, unique_name
 from proxy import Proxy
-from update_state import shell
+from update_state import OLD_VERSION, shell
 
 ENV, WORK = os.environ, os.environ["LAKE_WORK"]
 S3 = Proxy(ENV["S3_ENDPOINT"])
 PYICEBERG = {"s3.endpoint": ENV["S3_ENDPOINT"], "s3.region": ENV["S3_REGION"]} | {
     "s3." + key.replace("_", "-"): value for key, value in s3_credentials().items()}
+
+# The update from 0.8.0 converts most of the extension's state, and tables are unavailable until it has run.
+is_conversion = OLD_VERSION == "0.8.0"
 
 
 def rows(source):
@@ -50,6 +55,10 @@ class Case:
     def expect(self, what, found, expected):
         check_equal(f"{self.name}: {what}", found, expected)
 
+    def head(self):
+        return db.value(f"""SELECT snapshot_id FROM lake.history('{self.t}')
+            WHERE snapshot_id IS NOT NULL ORDER BY made_current_at DESC LIMIT 1""")
+
     def create(self):
         name, t = self.name, self.t
         table = f"SERVER {name} OPTIONS (" + option_list(
@@ -66,13 +75,13 @@ class Case:
             db.run(f"CALL lake.maintain('{t}')")
             db.run(f"SELECT lake.expire_snapshots('{t}', now())")
             db.run(f"SELECT lake.create_tag('{t}', 'old')")
-        self.snapshot, time = db.run(f"""SELECT snapshot_id, clock_timestamp()
-            FROM lake.history('{t}') ORDER BY made_current_at DESC LIMIT 1""")[0]
+        self.snapshot, time = self.head(), db.value("SELECT clock_timestamp()")
+        start = self.snapshot if is_conversion else f"""'{{"start-snapshot-id": "{self.snapshot}"}}'"""
         write(t, 2)
         db.run(f"""CREATE FOREIGN TABLE {name}.by_id () {table}, snapshot '{self.snapshot}');
             CREATE FOREIGN TABLE {name}.by_time () {table}, as_of '{time}');
             CREATE VIEW {name}.by_view AS SELECT * FROM lake.at(NULL::{t}, {self.snapshot});
-            SELECT lake.create_changelog_view('{t}', '{name}.changes', {self.snapshot})""")
+            SELECT lake.create_changelog_view('{t}', '{name}.changes', {start})""")
         self.changes = sorted(db.run(f"TABLE {name}.changes"))
 
     def read(self):
@@ -87,6 +96,14 @@ class Case:
         db.run(f"SELECT lake.rollback_to_snapshot('{self.t}', {self.snapshot})")
         self.expect("rollback", rows(self.t), rows("heap1"))
         write(self.t, 2)
+
+    def change_and_undo(self):
+        """Leaves the rows as they were, but not the history."""
+        snapshot = self.head()
+        write(self.t, 3)
+        self.expect("writes before the update", rows(self.t), rows("heap3"))
+        db.run(f"SELECT lake.rollback_to_snapshot('{self.t}', {snapshot})")
+        self.changes = sorted(db.run(f"TABLE {self.name}.changes"))
 
     def clean_up(self):
         name, t = self.name, self.t
@@ -160,7 +177,10 @@ db.run(f"CREATE FOREIGN TABLE by_metadata () SERVER other OPTIONS (metadata_loca
 before = other_rows()
 check("the other tables and the logs have rows", all(before.values()), before)
 
-PARTS = update_clones, update_mirrors, update_replication, update_state
+if is_conversion:
+    PARTS = update_clones, update_mirrors, update_replication, update_obstacles, update_state
+else:
+    PARTS = update_segments, update_state
 for part in PARTS:
     part.create()
 
@@ -170,7 +190,13 @@ shell("restart")
 for part in PARTS:
     part.update()
 db = Session()
-check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
+if is_conversion:
+    check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
+else:
+    check_equal("other tables before the update", other_rows(), before)
+    for_each_case(Case.read)
+    for_each_case(Case.change_and_undo)
+    before = other_rows()
 db.run("ALTER EXTENSION lakefdw UPDATE")
 check_equal("messages of the update", db.connection.notices, [])
 shell("createdb restored; pg_dump -Fc | pg_restore --exit-on-error -d restored")

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
-# Runs update.py in a cluster that starts with the library of the previous release.
-# OLD is a git revision or a source directory of that release.
+# Runs update.py in a cluster that starts with the library of an earlier release.
+#
+#   [OLD=revision or source directory of that release] update.sh 0.9.0|0.8.0
+#
 # It ends with pg_upgrade to PostgreSQL NEW_MAJOR, which versions.sh installs.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
@@ -13,10 +15,12 @@ die()
 	exit 1
 }
 
-# The default is the last commit of 0.8.0, which has no tag.
-old=${OLD:-1f43f789}
+# These releases have no tags.
+declare -A LAST_COMMIT=([0.8.0]=1f43f789 [0.9.0]=af245b46)
+export OLD_VERSION=$1
+old=${OLD:-${LAST_COMMIT[$OLD_VERSION]}}
 [ -d "$old" ] || git cat-file -e "$old^{commit}" 2>/dev/null ||
-	die "$old is not in the git history; set OLD to a source directory of version 0.8.0"
+	die "$old is not in the git history; set OLD to a source directory of version $OLD_VERSION"
 
 trap 'cluster_destroy; servers_stop; installation_destroy' EXIT
 umask 022

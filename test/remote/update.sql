@@ -1,6 +1,6 @@
--- The objects of version 0.8.0 that update.py needs, besides those of its cases
+-- The objects of the old version that update.py needs, besides those of its cases
 
-CREATE EXTENSION lakefdw VERSION '0.8.0';
+CREATE EXTENSION lakefdw;
 CREATE ROLE alice;
 GRANT CREATE ON DATABASE shop TO alice;
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO alice;

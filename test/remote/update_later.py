@@ -63,7 +63,7 @@ def next_release():
 
 
 def upgrade_server():
-    """The database "outdated" still has the objects of 0.8.0."""
+    """The database "outdated" still has the objects of the old version."""
     old = Session().connection.server_version // 10000
     # PostgreSQL 15.20 gives columns this option.  An earlier minor release of the new version rejects it.
     for database, in Session().run("SELECT datname FROM pg_database WHERE NOT datistemplate"):

@@ -8,7 +8,7 @@ import subprocess
 from checks import check, check_equal, psql
 from harness import Session
 
-WORK = os.environ["LAKE_WORK"]
+WORK, OLD_VERSION = os.environ["LAKE_WORK"], os.environ["OLD_VERSION"]
 SCRIPTS = pathlib.Path("test/data/dumps")
 
 # The options of pg_dump, and the commands that restore the file $f into the database "copy"
@@ -20,13 +20,6 @@ DUMPS = {"plain": ("", PSQL),
          "parallel": ("-Fd -j2", RESTORE + " -j2"),
          "steps": ("-Fc", f"{RESTORE} -s; {RESTORE} -a"),
          "by_owner": ("-Fd -j2 --role=keeper", RESTORE + " -j2")}
-
-# These would keep the update from dropping a function or a view, or lose their privileges.
-BLOCKERS = {"view public.log": "CREATE VIEW log AS SELECT snapshot_id FROM lake.history('t')",
-            "function public.tag()":
-            "CREATE FUNCTION tag() RETURNS bigint RETURN (lake.create_tag('t', 'x')).snapshot_id",
-            "view public.commits": "CREATE VIEW commits AS TABLE lake.external_commits",
-            "view public.queue": "CREATE VIEW queue AS TABLE lake.deletion_queue"}
 
 
 def shell(command):
@@ -82,23 +75,12 @@ def restore_dumps(when):
         Session().run("DROP DATABASE copy WITH (FORCE)")
 
 
-def obstacles():
-    query = re.search(r"```sql\n([^`]* AS obstacle[^`]*)```", pathlib.Path("doc/update-from-0.8.md").read_text())
-    return psql(query[1], "-d", "blocked", "-F", ": ").out.splitlines()
-
-
 def create():
     """Runs with the old library.  update_later.py uses the last two databases."""
     Session().run("CREATE ROLE keeper; CREATE ROLE reader")
-    for database in "updated", "dumped", "upgraded", "outdated":
+    for database in "kept", "updated", "dumped", "upgraded", "outdated":
         fill(database)
-    take_dumps("of 0.8.0")
-    Session().run("CREATE DATABASE blocked")
-    Session(dbname="blocked").run(f"""CREATE EXTENSION lakefdw;
-        CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{WORK}/blocked');
-        CREATE TABLE t USING iceberg AS SELECT 1 AS id;""" + ";".join(BLOCKERS.values()))
-    check_equal("the manual's query lists the obstacles",
-                [line.split(":")[0] for line in obstacles()], sorted(BLOCKERS))
+    take_dumps(f"of {OLD_VERSION}")
 
 
 def update_before_restart():
@@ -113,18 +95,13 @@ def update_before_restart():
 
 def update():
     """Runs with the new library."""
-    before, db = dump_of("blocked"), Session(dbname="blocked")
-    error = db.error("ALTER EXTENSION lakefdw UPDATE")
-    check_equal("the update lists the same obstacles", error.diag.message_detail.splitlines(), obstacles())
-    check("... and changes nothing", dump_of("blocked") == before)
-    db.run(";".join("DROP " + name for name in BLOCKERS) + "; ALTER EXTENSION lakefdw UPDATE")
-    db.run(";".join(BLOCKERS.values()))
-    check_equal("they can be created again", db.run("SELECT tag() IN (TABLE log)"), [(True,)])
-
     for database in "updated", "dumped", "upgraded", "outdated":
         change_source(Session(dbname=database), 20)
-    error = Session(dbname="updated").error("INSERT INTO readings VALUES (1, '2000-01-01')")
-    check("a late row waits for the update, since it could replace a cold one", "ALTER EXTENSION" in str(error))
+    if OLD_VERSION == "0.8.0":
+        error = Session(dbname="updated").error("INSERT INTO readings VALUES (1, '2000-01-01')")
+        check("a late row waits for the update, since it could replace a cold one", "ALTER EXTENSION" in str(error))
+    else:
+        verify("the new library with the old objects", "kept")
     take_dumps("before the update")
     for database in "updated", "dumped", "upgraded":
         db = Session(dbname=database)
@@ -135,5 +112,5 @@ def update():
 
     Session().run("DROP DATABASE dumped WITH (FORCE)")
     shell(f"mv {WORK}/dumped {WORK}/dumped.files")
-    for when in "of 0.8.0", "before the update", "after the update":
+    for when in f"of {OLD_VERSION}", "before the update", "after the update":
         restore_dumps(when)

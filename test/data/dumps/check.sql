@@ -41,14 +41,20 @@ CALL pg_temp.fails('INSERT INTO source VALUES (0)', 'might be a copy');
 \endif
 CALL pg_temp.same('SELECT clone, owner, depth, snapshot_id, size FROM lake.clones', 'TABLE twin.clones');
 CALL pg_temp.same('TABLE lake.table_directories', 'TABLE twin.table_directories');
+\if :by_owner
+DELETE FROM twin.saved_state WHERE kind = 'history_events';
+\endif
 CALL pg_temp.same($$
-  SELECT kind, entry FROM twin.saved_state dumped WHERE kind NOT IN ('version', 'mirrors')
+  SELECT kind, entry FROM twin.saved_state dumped WHERE kind NOT IN ('version', 'mirrors', 'deletion_queue')
     AND NOT EXISTS (SELECT FROM lake.lakefdw_dump_state() WHERE kind = dumped.kind AND entry @> dumped.entry)$$,
   'SELECT WHERE false');
 \if :by_owner
 CALL pg_temp.same('TABLE lake.deletion_queue', 'SELECT WHERE false');
 \else
-CALL pg_temp.same('TABLE lake.deletion_queue', 'TABLE twin.deletion_queue');
+-- The update from 0.9.0 sets two columns for the files of dropped tables.
+\set entry 'to_jsonb(q) - CASE WHEN table_name ~ ''^dropped'' THEN ARRAY[''is_redundant'', ''written_at''] ELSE ''{}'' END'
+CALL pg_temp.same(format('SELECT %s FROM lake.deletion_queue q', :'entry'),
+  format('SELECT %s FROM twin.deletion_queue q', :'entry'));
 \endif
 \if :is_copy
 SELECT FROM lake.claim_catalog();
