@@ -108,6 +108,15 @@ $node->safe_psql('postgres',
 fits_budget('INSERT INTO wide SELECT g, g FROM generate_series(1, 30) g; SELECT sum(c1) FROM wide',
 	465, 'many partitions with many columns that are stored as strings');
 
+# These 200 MB compress so well that they are in one row group.
+$node->safe_psql('postgres', "CREATE FOREIGN TABLE wide_rows (id int, doc jsonb) SERVER hosted
+	OPTIONS (namespace 'n', \"table\" 'wide_rows', create_if_missing 'true');
+	INSERT INTO wide_rows SELECT g, jsonb_build_object('id', g, 'text', repeat('x', 100000))
+	FROM generate_series(1, 2000) g");
+is($node->safe_psql('postgres', "SET lakefdw.max_file_memory = '100MB';
+	SELECT count(*), sum(length(doc ->> 'text')) FROM wide_rows WHERE (doc -> 'id')::int = id"),
+	'2000|200000000', 'wide rows are read in small batches');
+
 # The scan needs only one of these values of 16 MiB, but a sample keeps many.
 copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");
 $node->safe_psql('postgres', "CREATE FOREIGN TABLE long_values (s bytea) SERVER lake

@@ -29,6 +29,9 @@
 /* Decoding fewer rows takes less time than the round trip for a second pass over a remote file. */
 #define REMOTE_PASS_ROWS 131072
 
+/* The uncompressed bytes at which a batch of wide rows ends */
+#define BATCH_BYTES (32.0 * 1024 * 1024)
+
 /* ---- byte ranges ---- */
 
 /*
@@ -299,14 +302,28 @@ next_file_rows(TaskReader *reader)
 	}
 }
 
+/*
+ * Returns the most rows for a batch.  Its pages are in memory together, and a row group of large
+ * values that compress well can hold gigabytes.
+ */
+static uint32_t
+batch_limit(const TaskReader *reader)
+{
+	double		width = reader->parquet == NULL ? 0 : parquet_reader_row_width(reader->parquet);
+
+	if (width * BATCH_MAX_ROWS <= BATCH_BYTES)
+		return BATCH_MAX_ROWS;
+	return (uint32_t) ceil(BATCH_BYTES / width);
+}
+
 static void
 begin_batch(TaskReader *reader)
 {
 	int64_t		left = readable_end(reader) - reader->next_row;
+	uint32_t	limit = batch_limit(reader);
 
 	reader->batch_start = reader->next_row;
-	reader->batch_rows = left < BATCH_MAX_ROWS ? (uint32_t) left :
-		BATCH_MAX_ROWS;
+	reader->batch_rows = left < limit ? (uint32_t) left : limit;
 	reader->next_row += reader->batch_rows;
 	for (int i = 0; i < reader->columns.count; i++)
 		reader->columns.items[i].vector = NULL;

@@ -58,6 +58,7 @@ typedef struct ParquetChunk
 	int64_t		data_offset;	/* file offset of the first data page */
 	int64_t		dict_offset;	/* file offset of the dictionary, or 0 */
 	int64_t		size;			/* bytes of all pages with their headers */
+	int64_t		plain_size;		/* the same uncompressed; only a hint */
 	LakeBytes	statistics;		/* Thrift, in the footer; empty if absent */
 	int32_t		physical;
 	int32_t		codec;			/* CompressionCodec in parquet.thrift */

@@ -76,6 +76,9 @@ read_column_metadata(ByteCursor *cursor, ParquetChunk *chunk)
 			case 5:
 				chunk->value_count = thrift_i64(cursor, &field);
 				break;
+			case 6:
+				chunk->plain_size = thrift_i64(cursor, &field);
+				break;
 			case 7:
 				chunk->size = thrift_i64(cursor, &field);
 				break;

@@ -49,6 +49,7 @@ struct ParquetReader
 	size_t		leaf_count;		/* of all columns */
 	LakeArena  *prefetch;		/* the row group's read batches, or NULL */
 	uint64_t	group_bytes;	/* size of the columns' current chunks */
+	double		plain_bytes;	/* the same uncompressed */
 	bool		starts_small;
 	ParquetReaderCounters counters;
 };
@@ -128,6 +129,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 
 	parquet_reader_end(reader);
 	reader->group_bytes = 0;
+	reader->plain_bytes = 0;
 	reader->starts_small = false;
 
 	lake_context_push(&error_context, "reading Parquet file",
@@ -138,11 +140,13 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 	for (int i = 0; i < reader->column_count; i++)
 	{
 		Column	   *column = &reader->columns[i];
+		const ParquetChunk *chunks = reader->file->row_groups[row_group].chunks;
 
 		for (int k = 0; k < column->node->leaf_count; k++)
 		{
 			leaf_begin(&column->leaves[k], row_group, &wanted);
 			reader->group_bytes += column->leaves[k].stream.end - column->leaves[k].start;
+			reader->plain_bytes += (double) chunks[column->node->first_leaf + k].plain_size;
 		}
 		column->position = 0;
 		column->needs_prefetch = reader->prefetch != NULL;
@@ -155,6 +159,14 @@ static uint64_t
 group_rows(const ParquetReader *reader)
 {
 	return (uint64_t) reader->file->row_groups[reader->row_group].rows;
+}
+
+double
+parquet_reader_row_width(const ParquetReader *reader)
+{
+	uint64_t	rows = group_rows(reader);
+
+	return rows > 0 ? reader->plain_bytes / (double) rows : 0;
 }
 
 /*

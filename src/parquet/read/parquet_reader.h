@@ -60,6 +60,12 @@ extern void parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 extern void parquet_reader_end(ParquetReader *reader);
 
 /*
+ * Returns the average uncompressed bytes of a row of the current row group, in the reader's
+ * columns.  This is what the footer claims, and can be any number.
+ */
+extern double parquet_reader_row_width(const ParquetReader *reader);
+
+/*
  * Reads the next count rows of a column.  The vector belongs to the reader and
  * is valid until that column is next read or skipped, or another row group
  * begins.  Its dictionaries remain valid until another row group begins.
