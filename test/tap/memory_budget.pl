@@ -108,7 +108,7 @@ $node->safe_psql('postgres',
 fits_budget('INSERT INTO wide SELECT g, g FROM generate_series(1, 30) g; SELECT sum(c1) FROM wide',
 	465, 'many partitions with many columns that are stored as strings');
 
-# These 200 MB compress so well that they are in one row group.
+# These 200 MB compress so well that a row group has as many as it may.
 $node->safe_psql('postgres', "CREATE FOREIGN TABLE wide_rows (id int, doc jsonb) SERVER hosted
 	OPTIONS (namespace 'n', \"table\" 'wide_rows', create_if_missing 'true');
 	INSERT INTO wide_rows SELECT g, jsonb_build_object('id', g, 'text', repeat('x', 100000))
@@ -116,6 +116,23 @@ $node->safe_psql('postgres', "CREATE FOREIGN TABLE wide_rows (id int, doc jsonb)
 is($node->safe_psql('postgres', "SET lakefdw.max_file_memory = '100MB';
 	SELECT count(*), sum(length(doc ->> 'text')) FROM wide_rows WHERE (doc -> 'id')::int = id"),
 	'2000|200000000', 'wide rows are read in small batches');
+
+# The footer does not show the width of a repeated field, or of a run of rows among narrow ones.
+my %hidden_widths = (
+	repeated => [ "OPTIONS (lake_type 'variant')", "repeat('x', 50000)", 2000 ],
+	skewed => [ '', "g || repeat('x', CASE WHEN g <= 2000 THEN 50000 ELSE 0 END)", 50000 ]);
+foreach my $name (sort keys %hidden_widths)
+{
+	my ($options, $text, $rows) = @{ $hidden_widths{$name} };
+
+	$node->safe_psql('postgres', "CREATE TABLE $name (doc jsonb $options) USING iceberg
+			WITH (server = hosted, format_version = 3);
+		SELECT lake.set_properties('$name', '{\"write.parquet.row-group-size-bytes\": \"8000000\"}');
+		INSERT INTO $name SELECT jsonb_build_object('text', $text) FROM generate_series(1, $rows) g");
+	is($node->safe_psql('postgres', "SET lakefdw.max_file_memory = '80MB';
+		SELECT count(*) FROM $name WHERE pg_column_size(doc) > 50000"),
+		2000, "$name wide rows get small row groups");
+}
 
 # The scan needs only one of these values of 16 MiB, but a sample keeps many.
 copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");

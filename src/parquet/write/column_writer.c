@@ -71,6 +71,7 @@ leaf_writer_begin(LeafWriter *leaf)
 	leaf->last_check = 0;
 	leaf->last_entries = 0;
 	leaf->chunk_values = 0;
+	leaf->chunk_value_bytes = 0;
 	leaf->chunk_levels = 0;
 	leaf->chunk_nulls = 0;
 	leaf->chunk_rows = 0;
@@ -216,6 +217,23 @@ add_plain(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 	values_append(leaf->field, leaf->kind, values, count, &leaf->values);
 }
 
+static size_t
+length_of(const LakeVector *vector, uint32_t row)
+{
+	return ((const LakeBytes *) vector_value(vector, row))->len;
+}
+
+/* Returns the total length of some byte arrays; see values_gather for the arguments. */
+static uint64_t
+total_length(const LakeVector *vector, const uint32_t *rows, uint32_t first, uint32_t count)
+{
+	uint64_t	total = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		total += length_of(vector, rows != NULL ? rows[i] : first + i);
+	return total;
+}
+
 /*
  * Adds non-NULL values to the current page; see values_gather for the
  * arguments. Returns false, adding nothing, if the dictionary rejected them.
@@ -240,6 +258,8 @@ add_values(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 	}
 	leaf->page_values += count;
 	leaf->chunk_values += count;
+	if (leaf->kind == KIND_BYTES)
+		leaf->chunk_value_bytes += total_length(vector, rows, first, count);
 	return true;
 }
 
@@ -271,12 +291,6 @@ check_page_and_dictionary(LeafWriter *leaf)
 }
 
 /* ---- rows of flat columns ---- */
-
-static size_t
-length_of(const LakeVector *vector, uint32_t row)
-{
-	return ((const LakeBytes *) vector_value(vector, row))->len;
-}
 
 /*
  * Counts the leading rows whose PLAIN byte arrays fit in the available bytes.

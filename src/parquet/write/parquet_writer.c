@@ -29,6 +29,9 @@
 /* rows added to all columns between checks of the row group's size */
 #define SLICE_ROWS		1024
 
+/* A slice is wide if the byte arrays of its average row are longer than this. */
+#define WIDE_ROW_BYTES	8192
+
 struct ParquetWriter
 {
 	LakeArena  *arena;
@@ -44,6 +47,7 @@ struct ParquetWriter
 	ParquetLeafTotals *leaf_totals;
 	int64_t		group_rows;
 	uint64_t	group_size;		/* estimated compressed size, in bytes */
+	uint64_t	wide_bytes;		/* length of the byte arrays in wide slices */
 	/* row groups already written */
 	int64_t		rows;
 	LAKE_ARRAY(GroupRecord) groups;
@@ -180,6 +184,7 @@ begin_group(ParquetWriter *writer)
 {
 	writer->group_rows = 0;
 	writer->group_size = 0;
+	writer->wide_bytes = 0;
 	for (int i = 0; i < writer->leaf_count; i++)
 		leaf_writer_begin(&writer->leaves[i]);
 }
@@ -240,10 +245,24 @@ measure_group(const ParquetWriter *writer)
 	return size;
 }
 
+/* Returns the total length of the byte arrays in the row group, before any encoding. */
+static uint64_t
+measure_values(const ParquetWriter *writer)
+{
+	uint64_t	size = 0;
+
+	for (int i = 0; i < writer->leaf_count; i++)
+		size += writer->leaves[i].chunk_value_bytes;
+	return size;
+}
+
 static void
 write_slice(ParquetWriter *writer, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count)
 {
+	uint64_t	earlier_bytes = measure_values(writer);
+	uint64_t	slice_bytes;
+
 	for (int i = 0; i < writer->field_count; i++)
 	{
 		const WriterNode *node = &writer->nodes[i];
@@ -256,8 +275,15 @@ write_slice(ParquetWriter *writer, const LakeVector *const *columns,
 	}
 	writer->group_rows += count;
 	writer->group_size = measure_group(writer);
+	slice_bytes = measure_values(writer) - earlier_bytes;
+	if (slice_bytes > (uint64_t) count * WIDE_ROW_BYTES)
+		writer->wide_bytes += slice_bytes;
 }
 
+/*
+ * Returns whether the row group should end.  Wide rows count with their full length, however well
+ * they compress.  A reader decodes thousands of rows at once, which could otherwise take gigabytes.
+ */
 static bool
 is_group_full(const ParquetWriter *writer)
 {
@@ -268,7 +294,8 @@ is_group_full(const ParquetWriter *writer)
 		if (limit > 0 && writer->leaves[i].bloom.value_count >= limit)
 			return true;
 	}
-	return writer->group_size >= writer->options.row_group_bytes;
+	return writer->group_size >= writer->options.row_group_bytes ||
+		writer->wide_bytes >= writer->options.row_group_bytes;
 }
 
 void
