@@ -43,6 +43,7 @@ CALL pg_temp.same('SELECT clone, owner, depth, snapshot_id, size FROM lake.clone
 CALL pg_temp.same('TABLE lake.table_directories', 'TABLE twin.table_directories');
 \if :by_owner
 DELETE FROM twin.saved_state WHERE kind = 'history_events';
+DELETE FROM twin.history WHERE snapshot_id IS NULL;
 \endif
 CALL pg_temp.same($$
   SELECT kind, entry FROM twin.saved_state dumped WHERE kind NOT IN ('version', 'mirrors', 'deletion_queue')
