@@ -766,6 +766,20 @@ UPDATE lake_private.snapshot_holds SET kept_until = '-infinity' WHERE holder_uui
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 
+-- A dropped table's files go, although its name has passed to a table in another warehouse.
+\! mkdir -m 777 "$LAKE_WORK/needed_elsewhere"
+\set elsewhere :work '/needed_elsewhere'
+CREATE SERVER needed_elsewhere FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'elsewhere', catalog_name 'needed_files');
+CALL busy_table('migrated');
+SELECT directory('migrated') AS former \gset
+CREATE TABLE successor USING iceberg WITH (server = needed_elsewhere) AS TABLE migrated;
+DROP TABLE migrated;
+ALTER TABLE successor RENAME TO migrated;
+CALL clean();
+SELECT count(*), (TABLE migrated) FROM files_in(:'former');
+DROP SERVER needed_elsewhere CASCADE;
+
 -- A dropped table takes its orphans along, but neither the files of others nor a table below it.
 \! for d in "$LAKE_WORK"/needed_files/*/anchored*; do mkdir -m 777 -p "$d/in/metadata"; touch "$d/in/lakefdw-nested" "$d/in/metadata/00000-a.metadata.json"; done
 \! for d in "$LAKE_WORK"/needed_files/*/tagged*; do touch "$d/data/notes.txt"; done
