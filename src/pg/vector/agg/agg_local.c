@@ -147,11 +147,11 @@ count_below(const uint32 *ids, uint32 count, uint32 limit)
 	return found;
 }
 
+/* Accumulates the arguments of count rows in the groups that ids has for them. */
 static void
-add_rows(LocalAgg *self, const WordColumn *columns, const Arguments *arguments, uint32 count)
+add_rows(LocalAgg *self, const uint32 *ids, const Arguments *arguments, uint32 count)
 {
 	LakeArena  *arena = lake_current_arena();
-	const uint32 *ids = group_table_lookup(self->table, arena, columns, count, 0);
 	uint8	  **all_states = self->agg->extended_width == self->agg->input_width ? NULL :
 		find_states(self, ids, count);
 
@@ -173,6 +173,28 @@ add_rows(LocalAgg *self, const WordColumn *columns, const Arguments *arguments, 
 		self->old_hits += count_below(ids, count, self->old_groups);
 }
 
+/*
+ * Aggregates the reader's slice, unless the table has no room for all of its groups.  The next round
+ * then reads the slice again, so any groups that this one has created for it do no harm.
+ */
+static void
+add_slice(LocalAgg *self, const WordColumn *columns, const Arguments *arguments)
+{
+	BatchReader *reader = &self->agg->reader;
+	const uint32 *ids = group_table_lookup(self->table, lake_current_arena(), columns,
+										   reader->count, 0);
+
+	if (self->table->is_full && count_below(ids, reader->count, RECORD_NONE) < reader->count)
+	{
+		/* A slice that is too large for an empty table must shrink. */
+		if (self->rows == 0)
+			batch_memory_shorten(reader->memory, reader->count);
+		return;
+	}
+	add_rows(self, ids, arguments, reader->count);
+	(void) batch_reader_end(reader);
+}
+
 /* Tries to aggregate the next rows of the input. */
 static void
 consume_batch(LocalAgg *self)
@@ -190,14 +212,15 @@ consume_batch(LocalAgg *self)
 		columns[i] = agg->input->fetch(agg->input, self->columns[i], reader->rows, count,
 									   &reader->attempt);
 		known[self->columns[i]] = columns[i];
-		batch_attempt_charge_copy(&reader->attempt, self->types[i], &columns[i], count);
 	}
 	if (count > 0)
 	{
 		const Arguments *arguments = agg_input_fetch(agg, agg->input, reader->rows, count, known);
 
-		if (batch_reader_end(reader))
-			add_rows(self, columns, arguments, count);
+		if (reader->attempt.is_abandoned)
+			(void) batch_reader_end(reader);
+		else
+			add_slice(self, columns, arguments);
 	}
 	MemoryContextSwitchTo(caller);
 }
@@ -243,7 +266,7 @@ fill_table(LocalAgg *self)
 			self->old_hits = 0;
 		}
 		consume_batch(self);
-	} while (!self->is_at_end && table_size(self) <= limit);
+	} while (!self->is_at_end && !self->table->is_full && table_size(self) <= limit);
 	self->agg->node.peak_memory = Max(self->agg->node.peak_memory,
 									  MemoryContextMemAllocated(self->context, true));
 }
@@ -261,7 +284,7 @@ run_round(LocalAgg *self)
 										 ALLOCSET_DEFAULT_SIZES);
 	lake_arena_exempt(lake_arena_of(self->context), SIZE_MAX);
 	self->table = group_table_create(lake_arena_of(self->context), self->types, self->column_count,
-									 self->key_count, agg->state_size, MaxAllocHugeSize);
+									 self->key_count, agg->state_size, get_hash_memory_limit());
 	key_table_reserve(&self->table->keys, Min(self->last_count, 3 * GROUPS_PER_CHECK));
 	self->rows = self->first_group = self->group_count = 0;
 	fill_table(self);
