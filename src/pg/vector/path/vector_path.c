@@ -41,7 +41,8 @@
  * Joins often return far more rows than estimated, which hurts a parent that
  * reads rows much more than one that reads batches.  Where both seem to cost the
  * same, this fraction of the input's cost tips the balance.  It exceeds the fuzz
- * factor of add_path().
+ * factor of add_path().  Partial paths get it too, or it would move each Gather as far down as
+ * possible, where an underestimate hurts most.
  */
 #define UNDERESTIMATE_RISK 0.02
 
@@ -240,7 +241,7 @@ batch_saving(const Path *path)
 			((const LakePlan *) path->parent->fdw_private)->read_cost * path->rows /
 			path->parent->rows;
 	else if (IsA(path, CustomPath) && path->parallel_workers > 0)
-		return 0;
+		return path->total_cost * UNDERESTIMATE_RISK;
 	else if (IsA(path, CustomPath))
 	{
 		by_row = path->rows * (cpu_tuple_cost + path->pathtarget->cost.per_tuple);
