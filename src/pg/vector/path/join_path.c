@@ -43,6 +43,9 @@
 /* Testing a row against a run-time filter, relative to looking it up */
 #define FILTER_COST_FRACTION 0.25
 
+/* See has_few_probes(). */
+#define MAX_PROBES_PER_BUILD_ROW 32
+
 /* Factor for the cost of building on a join, whose size is uncertain */
 #define JOIN_BUILD_RISK		3.0
 
@@ -316,6 +319,9 @@ tracks_build_rows(const JoinChoice *join)
  * Will the run-time filter leave each process fewer probe rows than there are build rows?  It then
  * costs less to exchange those than to build the whole table in every process.  An exchange reads
  * all of its input first, so this is not done in a query that may stop early.
+ *
+ * The estimate of the filter can be far off.  So the unfiltered probe rows, which would then all
+ * pass through temporary files, must not be too many either.
  */
 static bool
 has_few_probes(const JoinChoice *join, const Path *probe, double pairs)
@@ -324,7 +330,7 @@ has_few_probes(const JoinChoice *join, const Path *probe, double pairs)
 	bool		may_stop_early = join->root->tuple_fraction > 0 && !query->hasAggs &&
 		query->groupClause == NIL && query->sortClause == NIL;
 
-	return !may_stop_early && join->hash_clauses != NIL &&
+	return !may_stop_early && join->probe->rows <= join->build->rows * MAX_PROBES_PER_BUILD_ROW &&
 		count_lookups(join, probe, pairs) < probe->rows && pairs < join->build->rows;
 }
 
