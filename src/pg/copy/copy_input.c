@@ -203,10 +203,16 @@ copy_input_open(const CopyTarget *target, List *columns)
 							 target->has_compression && target->codec != CODEC_NONE, NULL);
 	if (input->files.count == 0)
 		require_empty_file(input, location);
+
+	/* A load of small files would otherwise spend most of its time waiting for an object store. */
+	if (input->dataset == NULL)
+		input->window = file_window_create(lake_current_arena(), input->store, location);
+	file_window_bypass_cache(input->window);
 	for (int i = 0; i < input->files.count; i++)
 	{
 		const MatchedFile *file = &input->files.files[i];
 
+		file_window_add(input->window, file->location, LAKE_SIZE_UNKNOWN);
 		input->total_bytes += file->size;
 		input->expanded_bytes += file->size *
 			(file_codec(input, file->location) == CODEC_NONE ? 1 : TYPICAL_COMPRESSION);
@@ -222,26 +228,6 @@ copy_input_of_file(int descriptor, int64 size)
 	*input = (CopyInput) {.descriptor = descriptor, .files = {1}, .total_bytes = size,
 						  .expanded_bytes = size};
 	return input;
-}
-
-/*
- * Starts the requests for the file at this index and for the next ones.  Otherwise a load of small
- * files would spend most of its time waiting for an object store.
- */
-static void
-request_files(CopyInput *input, int index)
-{
-	int			end = Min(input->files.count, index + COPY_FILES_AHEAD);
-
-	for (; input->requested < end; input->requested++)
-	{
-		LakeArena **arena = &input->ahead[input->requested % COPY_FILES_AHEAD];
-
-		if (*arena == NULL)
-			*arena = lake_arena_create(lake_current_arena(), "lake COPY request");
-		lake_arena_reset(*arena);
-		lake_file_find_ahead(input->store, *arena, input->files.files[input->requested].location);
-	}
 }
 
 bool
@@ -267,7 +253,7 @@ copy_input_next_file(CopyInput *input)
 		lake_arena_reset(input->arena);
 		if (input->dataset == NULL)
 		{
-			request_files(input, list_length(input->names) - 1);
+			file_window_advance(input->window, file->location);
 			input->stream = file_stream_open(input->arena, input->store, file->location, file->size,
 											 file_codec(input, file->location));
 			file_stream_skip_lines(input->stream, input->skipped_lines);

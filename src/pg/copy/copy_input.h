@@ -5,11 +5,9 @@
 #define LAKE_COPY_INPUT_H
 
 #include "io/file_pattern.h"
+#include "io/file_window.h"
 #include "pg/copy/copy_target.h"
 #include "plain_files/file_stream.h"
-
-/* The number of files whose first bytes are fetched at once, which takes up to 8 MB */
-#define COPY_FILES_AHEAD 32
 
 typedef struct CopyInput
 {
@@ -26,9 +24,7 @@ typedef struct CopyInput
 	int64		file_end;		/* the position after the current file */
 	LakeArena  *arena;			/* owns stream */
 	FileStream *stream;
-	LakeArena  *ahead[COPY_FILES_AHEAD];	/* a ring; each owns a file's
-											 * request */
-	int			requested;		/* the number of files that have had one */
+	FileWindow *window;			/* requests the next text files, or is NULL */
 } CopyInput;
 
 /*
