@@ -558,7 +558,8 @@ has_external_param(Node *node, void *arg)
  * files as a custom one, but only when it runs.  If it paid for all of them, the plan cache would
  * plan every execution, which takes several times as long as a lookup in a small table.  The
  * discount is limited, since the values can decide the order of a join, or the use of workers.
- * Partitions get none, because theirs would add up.
+ * Partitions get none, because theirs would add up.  One file always remains, as in a custom plan
+ * that finds its row.
  */
 static double
 files_to_charge(const RelOptInfo *baserel, const LakePlan *plan)
@@ -568,7 +569,7 @@ files_to_charge(const RelOptInfo *baserel, const LakePlan *plan)
 
 	if (IS_OTHER_REL(baserel) || !has_external_param((Node *) quals, NULL))
 		return plan->planned_files;
-	return Max(plan->planned_files - GENERIC_PLAN_FREE_FILES, 0);
+	return Max(plan->planned_files - GENERIC_PLAN_FREE_FILES, Min(plan->planned_files, 1));
 }
 
 /* Estimates the reading of this fraction of the row groups. */
