@@ -88,6 +88,9 @@ extern ObjectStore *object_store_create(LakeArena *arena,
  * Prepares a store for scanning the same files repeatedly.  It then stats a committed local file
  * only once to find its cached contents, and so goes on using those if the file is deleted or
  * replaced.  The path rules, the limit and cache_access_check() still apply to each use.
+ *
+ * Readers of such a store also cache the footers of delete files, and read a small Parquet file
+ * from the copy that was cached with its footer.
  */
 extern void lake_store_remember_files(ObjectStore *store);
 

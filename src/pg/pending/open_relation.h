@@ -33,7 +33,8 @@ extern void lake_relation_load(LakeRelation *relation, const LakeOpen *how);
 
 /*
  * Looks up a loaded relation in its transactional catalog again, and returns whether the version is
- * the same committed one.  Sets relation->committed, in the current memory context.
+ * the same committed one.  Sets relation->committed, in the current memory context, and resets the
+ * store's access to uncommitted files.
  */
 extern bool lake_relation_is_current(LakeRelation *relation, const LakeOpen *how);
 

@@ -12,7 +12,8 @@
  * lake are assumed not to change, as they are during one long scan.
  *
  * 2. A relation holds no pending changes, and says nothing about who may see its rows.  Each scan
- * finds those out for itself.
+ * finds those out for itself.  lake_relation_is_current() removes what the previous scan has left
+ * in it: the committed version, and the store's access to uncommitted files.
  *
  * 3. A relation serves one scan at a time.  It belongs to that scan's memory, so an error frees it.
  * An idle one belongs to the active portal.
@@ -197,7 +198,7 @@ static bool
 may_reuse(const LakeRelation *relation)
 {
 	return catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) && !relation->is_replica &&
-		relation->selector.kind == LAKE_SELECT_CURRENT;
+		relation->selector.kind == LAKE_SELECT_CURRENT && !selector_has_settings();
 }
 
 /*

@@ -30,7 +30,8 @@ extern void relation_reuse_init(void);
 /*
  * Like lake_relation_open(), for a scan that only reads, but may return a relation that an earlier
  * scan has released.  how may set only snapshot, which is required, user and defers_checks.  The
- * result is in a child of the current memory context, and must not be modified.
+ * result is in a child of the current memory context.  The caller may change only its store's
+ * "uncommitted".
  */
 extern ReusableRelation *relation_acquire(Oid relid, const LakeOpen *how);
 
