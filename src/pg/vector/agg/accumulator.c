@@ -490,6 +490,35 @@ accumulator_finish(const Accumulator *accumulator, const AggregateResult *result
 
 /* ---- moving states between tables ---- */
 
+/* Is the state of this kind just a count and one value? */
+static bool
+has_simple_state(AggregateKind kind)
+{
+	switch (kind)
+	{
+		case AGGREGATE_COUNT:
+		case AGGREGATE_INTEGER_SUM:
+		case AGGREGATE_DECIMAL_SUM:
+		case AGGREGATE_FLOAT_SUM:
+		case AGGREGATE_DOUBLE_SUM:
+		case AGGREGATE_INTEGER_MIN:
+		case AGGREGATE_INTEGER_MAX:
+		case AGGREGATE_DECIMAL_MIN:
+		case AGGREGATE_DECIMAL_MAX:
+		case AGGREGATE_DOUBLE_MIN:
+		case AGGREGATE_DOUBLE_MAX:
+			return true;
+		case AGGREGATE_WIDE_SUM:
+		case AGGREGATE_INTEGER_MOMENTS:
+		case AGGREGATE_DECIMAL_MOMENTS:
+		case AGGREGATE_DOUBLE_MOMENTS:
+		case AGGREGATE_REGRESSION:
+		case AGGREGATE_OTHER:
+			return false;
+	}
+	pg_unreachable();
+}
+
 StateTransfer *
 state_transfer_create(const Accumulator *accumulator, const Aggref *aggref)
 {
@@ -499,7 +528,7 @@ state_transfer_create(const Accumulator *accumulator, const Aggref *aggref)
 	Oid			type = partial->aggtype;
 
 	accumulator_init(&transfer->combiner, partial, accumulator->offset, true);
-	transfer->is_simple = kind <= AGGREGATE_DOUBLE_MAX && kind != AGGREGATE_WIDE_SUM;
+	transfer->is_simple = has_simple_state(kind);
 	if (transfer->is_simple)
 		type = methods[kind].has_varlena ? NUMERICOID : INT8OID;
 	transfer->partial = (AggregateResult) {partial, vector_type_create(type)};
