@@ -4,7 +4,7 @@
 #ifndef LAKE_WORKER_HEAP_H
 #define LAKE_WORKER_HEAP_H
 
-/* Makes new memory cheaper for the rest of the process's life.  Further calls do nothing. */
+/* Makes new memory cheaper for the rest of the process's life. */
 extern void worker_heap_prepare(void);
 
 #endif							/* LAKE_WORKER_HEAP_H */

@@ -174,8 +174,8 @@ add_rows(LocalAgg *self, const uint32 *ids, const Arguments *arguments, uint32 c
 }
 
 /*
- * Aggregates the reader's slice, unless the table has no room for all of its groups.  The next round
- * then reads the slice again, so any groups that this one has created for it do no harm.
+ * Aggregates the reader's slice, unless the table has no room for all of its groups.  The next
+ * round then reads the slice again, so any groups that this one has created for it do no harm.
  */
 static void
 add_slice(LocalAgg *self, const WordColumn *columns, const Arguments *arguments)

@@ -6,7 +6,8 @@
  * That suits any number of groups, because they aggregate it first as far as it shrinks; see
  * agg_local.c.  Otherwise each process computes partial aggregates, and a second node combines
  * them.  DISTINCT aggregates can take those two steps even with GROUP BY, if the processes first
- * divide their values.
+ * divide their values.  So does a query whose LIMIT accepts any groups, since an exchange would
+ * read all of its input.
  */
 #include "postgres.h"
 
