@@ -294,6 +294,10 @@ def run_best(suite, duck):
             took, rows = engine.run(query.duckdb_sql)
             if took is not None and len(rows) == len(expected):
                 runs[name] = functools.partial(engine.run, query.duckdb_sql)
+        if len(runs) == 1:
+            print(f"{suite} {query.name}: no other engine has answered", flush=True)
+            server.connection.close()
+            continue
         times = dict(zip(runs, medians(*(lambda run=run: run()[0] for run in runs.values()))))
         server.connection.close()
         ours, best = times.pop("lakefdw"), min(times, key=times.get)

@@ -15,7 +15,7 @@ STATEMENTS = {
     "sum of a range": ("SELECT sum(rate) INTO result FROM {table} WHERE id <= wanted", "one_file"),
     "count(*)": ("SELECT count(*) INTO result FROM {table}", "one_file"),
     "top row": ("SELECT rate INTO result FROM {table} WHERE id <= wanted ORDER BY rate DESC LIMIT 1", "one_file"),
-    "lookup in five files": (LOOKUP, "five_files"),
+    "lookup in five partitions": (LOOKUP, "five_files"),
     "lookup after an UPDATE": (LOOKUP, "updated")}
 
 
