@@ -307,7 +307,7 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 	if ((mirror = mirror_get(mirror->target)) == NULL)
 		PG_RETURN_VOID();
 	mirror_drop_objects(mirror->target);
-	if (!OidIsValid(relation_owner(mirror->source)) ||
+	if (!relation_exists(mirror->source) ||
 		check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE)
 		mirror_revoke_grants(mirror->target);
 	PG_RETURN_VOID();

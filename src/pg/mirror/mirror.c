@@ -571,7 +571,7 @@ change_transparency(const Mirror *mirror, Relation registry)
 				errhint("To replace the key, drop and add it in one ALTER TABLE command.") : 0);
 	if (was_transparent == mirror_is_transparent(mirror))
 		return;
-	if (was_transparent && mirror->phase == MIRROR_ENDED && OidIsValid(relation_owner(old->source)))
+	if (was_transparent && mirror->phase == MIRROR_ENDED && relation_exists(old->source))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot drop the mirror of transparent table \"%s\"",
@@ -623,9 +623,9 @@ mirror_store(const Mirror *mirror)
 	 * further invalidation.
 	 */
 	forget_mirror(0, InvalidOid);
-	if (OidIsValid(relation_owner(mirror->source)))
+	if (relation_exists(mirror->source))
 		CacheInvalidateRelcacheByRelid(mirror->source);
-	if (OidIsValid(relation_owner(mirror->target)))
+	if (relation_exists(mirror->target))
 	{
 		List	   *options = ddl_with_option(GetForeignTable(mirror->target)->options, "mirror",
 											  mirror->name);
@@ -715,7 +715,7 @@ find_damage(const Mirror *mirror)
 	List	   *key = mirror->has_key ? mirror_columns(mirror->queue) : NIL;
 	ListCell   *cell;
 
-	if (!OidIsValid(relation_owner(mirror->source)))
+	if (!relation_exists(mirror->source))
 		return _("It has no source.");
 	if (relation_owner(mirror->source) != mirror->owner)
 		return _("Its source and its foreign table have different owners.");
@@ -751,7 +751,7 @@ mirror_check(const Mirror *mirror)
 	Oid			source_owner = relation_owner(mirror->source);
 	bool		owners_differ = OidIsValid(source_owner) && source_owner != mirror->owner;
 
-	if (mirror->phase == MIRROR_DETACHED && OidIsValid(relation_owner(mirror->target)))
+	if (mirror->phase == MIRROR_DETACHED && relation_exists(mirror->target))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
@@ -759,7 +759,7 @@ mirror_check(const Mirror *mirror)
 
 	if (damage != NULL)
 	{
-		const char *name = OidIsValid(mirror->owner) ? get_rel_name(mirror->target) : mirror->name;
+		const char *name = mirror_has_target(mirror) ? get_rel_name(mirror->target) : mirror->name;
 
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -777,7 +777,7 @@ mirror_become_owner(const Mirror *mirror)
 	Mirror		current = *mirror;
 
 	current.owner = relation_owner(mirror->target);
-	if (OidIsValid(relation_owner(mirror->source)) &&
+	if (relation_exists(mirror->source) &&
 		relation_owner(mirror->source) != current.owner)
 		mirror_check(&current);
 	return identity_begin_work(current.owner);

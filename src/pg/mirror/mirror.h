@@ -34,7 +34,7 @@ typedef enum MirrorPhase
 typedef struct Mirror
 {
 	Oid			target;			/* the foreign table, which identifies it */
-	Oid			owner;			/* of the foreign table */
+	Oid			owner;			/* of that table; see mirror_has_target() */
 	const char *name;			/* labels the table and triggers in a dump */
 	Oid			source;			/* InvalidOid if it is detached */
 	Oid			queue;			/* likewise */
@@ -99,6 +99,16 @@ extern const char *mirror_tiering_column(Oid target);
  * 55000 if a transparent table would lose its key or its mirror.
  */
 extern void mirror_store(const Mirror *mirror);
+
+/*
+ * Did the foreign table still exist when the definition was read?  A definition outlives its table
+ * until the event trigger of the DROP removes it.
+ */
+static inline bool
+mirror_has_target(const Mirror *mirror)
+{
+	return OidIsValid(mirror->owner);
+}
 
 /* Does the source's name cover the cold rows?  A detached mirror only remembers the choice. */
 static inline bool

@@ -73,7 +73,7 @@ source_of(Oid relid)
 		return mirror_is_restricted(relid) ? relid : InvalidOid;
 	if (mirror_writer_of(relid) != NULL && privilege_is_owner(relid, GetUserId()))
 		return InvalidOid;
-	return OidIsValid(relation_owner(mirror->source)) ? mirror->source : relid;
+	return relation_exists(mirror->source) ? mirror->source : relid;
 }
 
 static bool

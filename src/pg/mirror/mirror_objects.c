@@ -400,7 +400,7 @@ copy_entries(Mirror *mirror, Oid old)
 static void
 drop_queue(Oid relid)
 {
-	if (OidIsValid(relation_owner(relid)))
+	if (relation_exists(relid))
 		performDeletion(&(ObjectAddress) {RelationRelationId, relid}, DROP_CASCADE,
 						PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY |
 						PERFORM_DELETION_SKIP_EXTENSIONS);
@@ -625,7 +625,7 @@ mirror_detach(Mirror *mirror, const char *reason)
 	mirror_check_not_nested();
 	mirror_lock_definition(mirror);
 	drop_queue(mirror->queue);
-	if (OidIsValid(relation_owner(mirror->source)))
+	if (relation_exists(mirror->source))
 		CacheInvalidateRelcacheByRelid(mirror->source);
 
 	/*
@@ -700,7 +700,7 @@ mirror_drop_objects(Oid target)
 	LockRelationOid(target, AccessExclusiveLock);
 	if ((mirror = mirror_get(target)) == NULL)
 		return;
-	if (OidIsValid(relation_owner(mirror->source)))
+	if (relation_exists(mirror->source))
 		mirror_drop_triggers(mirror, mirror_source_tables(mirror->source, AccessExclusiveLock));
 	drop_queue(mirror->queue);
 	mirror_state_replace(target, NULL, NULL);

@@ -211,7 +211,7 @@ needs_mirror(Candidate *table)
 {
 	const char *obstacle;
 
-	if (!OidIsValid(relation_owner(table->source)) || mirror_of_source(table->source) != NULL)
+	if (!relation_exists(table->source) || mirror_of_source(table->source) != NULL)
 		return false;
 	if (!privilege_is_owner(table->source, GetUserId()))
 	{

@@ -173,7 +173,7 @@ mirror_trouble_write(Oid target, const MirrorTrouble *trouble)
 		Oid			other = DatumGetObjectId(heap_getattr(tuple, TROUBLE_TARGET + 1,
 														  RelationGetDescr(rel), &is_null));
 
-		if (other == target || !OidIsValid(relation_owner(other)))
+		if (other == target || !relation_exists(other))
 			(void) extension_table_try_delete(rel, &tuple->t_self);
 	}
 	systable_endscan(scan);

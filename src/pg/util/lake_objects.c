@@ -208,6 +208,12 @@ relation_owner(Oid relid)
 }
 
 bool
+relation_exists(Oid relid)
+{
+	return OidIsValid(relation_owner(relid));
+}
+
+bool
 privilege_is_owner(Oid relid, Oid role)
 {
 	Oid			owner = relation_owner(relid);

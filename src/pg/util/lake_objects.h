@@ -37,6 +37,9 @@ extern List *with_descendants(const List *relids);
 /* Returns the owner of a relation, or InvalidOid if it has been dropped. */
 extern Oid	relation_owner(Oid relid);
 
+/* Is there a relation with this OID, which may be InvalidOid?  Takes no lock. */
+extern bool relation_exists(Oid relid);
+
 /* Does the role have the privileges of the relation's owner? */
 extern bool privilege_is_owner(Oid relid, Oid role);
 

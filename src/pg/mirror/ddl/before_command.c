@@ -281,7 +281,7 @@ end_with_source(Mirror *mirror, Snapshot snapshot, bool survives)
 	};
 
 	mirror_drop_objects(mirror->target);
-	if (OidIsValid(relation_owner(mirror->target)) &&
+	if (relation_exists(mirror->target) &&
 		(source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
 		mirror_store(&restricted);
 	if (survives)
@@ -328,7 +328,7 @@ source_leaves(const Node *statement, Oid source)
 	bool		survives;
 	bool		ends_now;
 
-	if (mirror == NULL || !OidIsValid(mirror->owner))
+	if (mirror == NULL || !mirror_has_target(mirror))
 		return;
 	survives = !is_doomed(statement, mirror->target);
 
@@ -438,7 +438,7 @@ before_drop(const Command *command)
 	{
 		Mirror	   *mirror = mirror_of_source(source);
 
-		if (mirror != NULL && OidIsValid(mirror->owner) && !is_doomed(statement, mirror->target))
+		if (mirror != NULL && mirror_has_target(mirror) && !is_doomed(statement, mirror->target))
 			dropped_source_probe(mirror);
 	}
 	foreach_oid(source, sources)

@@ -37,7 +37,7 @@ is_prepared_drop(const Command *command)
 bool
 is_tiered(const Mirror *mirror)
 {
-	return mirror != NULL && mirror->tiering_column != NULL && OidIsValid(mirror->owner);
+	return mirror != NULL && mirror->tiering_column != NULL && mirror_has_target(mirror);
 }
 
 _Noreturn void

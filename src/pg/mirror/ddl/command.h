@@ -30,7 +30,7 @@ extern const PartitionCmd *partition_clause(const Node *statement);
 /* Is this a command that drops tables, and that before_command() prepares for? */
 extern bool is_prepared_drop(const Command *command);
 
-/* Does a mirror, which may be NULL, have a tiering policy and an owner to apply it? */
+/* Does a mirror, which may be NULL, have a tiering policy, and still have its foreign table? */
 extern bool is_tiered(const Mirror *mirror);
 
 /* Raises 40001 for a table that another transaction has changed during the command. */

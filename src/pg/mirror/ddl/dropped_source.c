@@ -46,7 +46,7 @@ lacks_changes(const Mirror *mirror)
 	CommandCounterIncrement();
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	result = mirror_state_read(mirror->target, snapshot).stale != NIL ||
-		(OidIsValid(relation_owner(mirror->queue)) && mirror_queue_count(mirror, snapshot, 1) > 0);
+		(relation_exists(mirror->queue) && mirror_queue_count(mirror, snapshot, 1) > 0);
 	UnregisterSnapshot(snapshot);
 	return result;
 }

@@ -345,7 +345,7 @@ relation_changed(Oid relid, const Command *command)
 			}
 			relids = list_concat_unique_oid(relids, users);
 		}
-		if ((mirror = lock_source(table)) != NULL && OidIsValid(mirror->owner))
+		if ((mirror = lock_source(table)) != NULL && mirror_has_target(mirror))
 		{
 			ddl_protect_main("alter the source of", get_rel_name(mirror->target));
 			mirror_check_not_nested();
@@ -368,7 +368,7 @@ table_dropped(Oid relid, const Command *command)
 	else if ((mirror = mirror_of_source(relid)) != NULL)
 	{
 		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
-		end_with_source(mirror, command->before, OidIsValid(mirror->owner));
+		end_with_source(mirror, command->before, mirror_has_target(mirror));
 	}
 }
 
@@ -453,7 +453,7 @@ check_dropped_column(const ObjectAddress *object)
 	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId > 0 ?
 		mirror_get(object->objectId) : NULL;
 
-	if (mirror != NULL && OidIsValid(mirror->owner) && mirror_has_cold_rows(mirror))
+	if (mirror != NULL && mirror_has_target(mirror) && mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot drop a column of mirror \"%s\" indirectly",
@@ -469,7 +469,7 @@ check_dropped_source(const ObjectAddress *object)
 	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId == 0 ?
 		mirror_of_source(object->objectId) : NULL;
 
-	if (mirror != NULL && OidIsValid(mirror->owner))
+	if (mirror != NULL && mirror_has_target(mirror))
 		dropped_source_check(mirror);
 }
 
@@ -498,7 +498,7 @@ objects_changed(const Command *command)
 	{
 		if (!command->is_drop)
 			eviction_check_new_references(lfirst_oid(cell), command->before);
-		if (OidIsValid(relation_owner(lfirst_oid(cell))) && !creates_lone_table(command->statement))
+		if (relation_exists(lfirst_oid(cell)) && !creates_lone_table(command->statement))
 			relation_changed(lfirst_oid(cell), command);
 	}
 }
@@ -531,7 +531,7 @@ check_tables_left(const Command *command)
 	{
 		foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 		{
-			if (is_tiered(mirror) && OidIsValid(relation_owner(relid)))
+			if (is_tiered(mirror) && relation_exists(relid))
 				throw_concurrent_change(relid);
 		}
 	}

@@ -257,7 +257,7 @@ mirror_dump_rows(RowCallback callback, void *arg)
 		for (Oid queue = InvalidOid; mirror != NULL && mirror->queue != queue;
 			 mirror = mirror_get(lfirst_oid(cell)))
 			LockRelationOid(queue = mirror->queue, AccessShareLock);
-		if (mirror != NULL && OidIsValid(mirror->owner) && may_read(mirror->source) &&
+		if (mirror != NULL && mirror_has_target(mirror) && may_read(mirror->source) &&
 			get_rel_relkind(mirror->queue) == RELKIND_RELATION && !mirror_key_is_damaged(mirror))
 			dump_mirror(&output, mirror);
 	}

@@ -212,7 +212,7 @@ void
 attach_release_source(Mirror *mirror, const char *reason)
 {
 	mirror_lock_definition(mirror);
-	if (OidIsValid(relation_owner(mirror->source)))
+	if (relation_exists(mirror->source))
 		mirror_drop_triggers(mirror, mirror_source_tables(mirror->source, AccessExclusiveLock));
 	mirror_detach(mirror, reason);
 }

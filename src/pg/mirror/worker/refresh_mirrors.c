@@ -550,7 +550,7 @@ list_mirrors(void)
 	{
 		Mirror	   *mirror = mirror_get(lfirst_oid(cell));
 
-		if (mirror != NULL && OidIsValid(mirror->owner) && mirror->phase != MIRROR_DETACHED)
+		if (mirror != NULL && mirror_has_target(mirror) && mirror->phase != MIRROR_DETACHED)
 			mirrors = lappend(mirrors, mirror);
 	}
 	return mirrors;
