@@ -10,11 +10,15 @@
 
 #include "pg/mirror/mirror.h"
 
+/*
+ * A command fires the event ddl_command_start, then sql_drop if it has dropped any objects, and
+ * then ddl_command_end.  Each event gets a Command of its own.
+ */
 typedef struct Command
 {
 	Node	   *statement;
 	CommandTag	tag;
-	bool		is_drop;		/* is the event sql_drop? */
+	bool		at_sql_drop;	/* is that the event being handled? */
 	Snapshot	before;			/* shows the catalogs as the command found
 								 * them */
 	List	   *leaving;		/* after a DROP or DETACH; see

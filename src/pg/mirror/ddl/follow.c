@@ -67,17 +67,16 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_source);
 
+/* ---- triggers and partitions ---- */
+
 /* Marks all rows as stale in each mirror that contains one of these tables. */
 static void
 mark_all_rows(List *relids)
 {
-	ListCell   *table;
-	ListCell   *mirror;
-
-	foreach(table, relids)
+	foreach_oid(relid, relids)
 	{
-		foreach(mirror, mirrors_containing(lfirst_oid(table)))
-			mirror_state_mark_stale(((Mirror *) lfirst(mirror))->target, MIRROR_ALL_ROWS, true);
+		foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 }
 
@@ -94,6 +93,16 @@ lock_source(Oid relid)
 	return mirror_of_source(relid);
 }
 
+/* Has a restore yet to create the row trigger?  A dump does that after it has loaded the rows. */
+static bool
+awaits_triggers(const Mirror *mirror)
+{
+	if (mirror->phase != MIRROR_RESTORED || !session_restores_dump())
+		return false;
+	return !OidIsValid(get_trigger_oid(mirror->source, mirror_trigger_name(mirror->name, false),
+									   true));
+}
+
 /*
  * Restores the triggers of a table and its partitions (invariant 3).  Marks all rows as stale if
  * one of them can no longer be mirrored (invariant 4).
@@ -101,18 +110,16 @@ lock_source(Oid relid)
 static void
 check_tables(Oid relid, const Command *command)
 {
+	/*
+	 * Any DROP other than DROP TRIGGER spares our triggers.  Its cascade can
+	 * reach a table of another owner, and must not fail on that one's
+	 * triggers.
+	 */
+	bool		spares_triggers = command->at_sql_drop && command->tag != CMDTAG_DROP_TRIGGER;
+
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		/* A dump creates the triggers after it has loaded the rows. */
-		bool		awaits_triggers = mirror->phase == MIRROR_RESTORED && session_restores_dump() &&
-			!OidIsValid(get_trigger_oid(mirror->source,
-									mirror_trigger_name(mirror->name, false), true));
-
-		/*
-		 * A cascade spares our triggers, and must not fail for those of
-		 * another owner.
-		 */
-		if (!awaits_triggers && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
+		if (!awaits_triggers(mirror) && !spares_triggers)
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
 		if (mirror_find_obstacle(relid) != NULL)
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
@@ -150,14 +157,11 @@ needs_check(const Node *statement)
 static void
 child_vanished(List *parents)
 {
-	ListCell   *parent;
-
-	foreach(parent, parents)
+	foreach_oid(parent, parents)
 	{
-		foreach_ptr(const Mirror, mirror, mirrors_containing(lfirst_oid(parent)))
+		foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 		{
-			if (is_tiered(mirror) &&
-				get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
+			if (is_tiered(mirror) && get_rel_relkind(parent) == RELKIND_PARTITIONED_TABLE)
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 						errmsg("cannot drop a partition of tiered table \"%s\" indirectly",
@@ -168,48 +172,79 @@ child_vanished(List *parents)
 	mark_all_rows(parents);
 }
 
+/* Checks a newly attached partition, marks its rows as stale, and gives it the triggers. */
+static void
+partition_attached(const Command *command, Oid parent, Oid child)
+{
+	subscription_check_partition(child);
+	transparency_check_parents(child);
+	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
+	{
+		if (is_tiered(mirror))
+			cold_partition_check_attach(mirror, child);
+		foreach_oid(table, mirror_source_tables(child, AccessShareLock))
+			stale_mark_partition(mirror, table, false);
+	}
+	check_tables(child, command);
+}
+
 /*
- * Follows ATTACH or DETACH PARTITION.  An attached child is checked, gets the triggers, and has its
- * rows marked as stale.  A detached child loses the triggers.
+ * Drops the triggers of a detached partition.  Normally, before_command() has already dealt with
+ * its rows.
  */
 static void
-partition_moved(const Command *command, Oid parent, Oid child)
+partition_detached(const Command *command, Oid parent, Oid child)
 {
 	AlterTableType type = first_subcommand(command->statement)->subtype;
-	ListCell   *table;
+	bool		is_concurrent = partition_clause(command->statement)->concurrent ||
+		type == AT_DetachPartitionFinalize;
 
 	/* The name may have meant another table before the command. */
 	if (type == AT_DetachPartition && !list_member_oid(command->leaving, child))
 		child_vanished(list_make1_oid(parent));
-	if (type == AT_AttachPartition)
-	{
-		subscription_check_partition(child);
-		transparency_check_parents(child);
-	}
 	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
-		if (type == AT_AttachPartition)
-		{
-			if (is_tiered(mirror))
-				cold_partition_check_attach(mirror, child);
-			foreach(table, mirror_source_tables(child, AccessShareLock))
-				stale_mark_partition(mirror, lfirst_oid(table), false);
-			continue;
-		}
 		mirror_drop_triggers(mirror, mirror_source_tables(child, AccessExclusiveLock));
 
 		/*
 		 * The writers that CONCURRENTLY has waited for may have queued whole
 		 * rows of the partition after a refresh had dealt with it.
 		 */
-		if (!mirror->has_key &&
-			(partition_clause(command->statement)->concurrent ||
-			 type == AT_DetachPartitionFinalize))
+		if (!mirror->has_key && is_concurrent)
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
-	if (type == AT_AttachPartition)
-		check_tables(child, command);
 }
+
+/*
+ * Follows ATTACH or DETACH PARTITION.  It finds the partition by comparing the parent's children
+ * before and after the command.
+ */
+static void
+partitions_changed(const Command *command)
+{
+	Oid			parent = ddl_event_target();
+	bool		is_followed = mirrors_containing(parent) != NIL || subscription_covers(parent) ||
+		transparency_is_in_use();
+	List	   *before;
+	List	   *after;
+
+	if (!is_followed)
+		return;
+	before = relation_children(parent, command->before);
+	after = relation_children(parent, NULL);
+	if (first_subcommand(command->statement)->subtype == AT_AttachPartition)
+	{
+		foreach_oid(child, list_difference_oid(after, before))
+			partition_attached(command, parent, child);
+	}
+	else
+	{
+		foreach_oid(child, list_difference_oid(before, after))
+			partition_detached(command, parent, child);
+	}
+}
+
+/* ---- altered tables ---- */
 
 /*
  * Follows a change of the locked source's owner or row-level security since the command id "start".
@@ -229,6 +264,8 @@ follow_privileges(Mirror *mirror, CommandId start)
 	old = system_row(RelationRelationId, ClassOidIndexId, mirror->source, GetActiveSnapshot());
 	PopActiveSnapshot();
 	before = old == NULL ? after : (Form_pg_class) GETSTRUCT(old);
+
+	/* Read the foreign table's owner again, now that it cannot change. */
 	if (before->relowner != after->relowner)
 	{
 		LockRelationOid(mirror->target, AccessExclusiveLock);
@@ -236,8 +273,8 @@ follow_privileges(Mirror *mirror, CommandId start)
 	}
 
 	/*
-	 * A foreign table that already had another owner must not be taken from
-	 * that role.
+	 * Pass on the new owner, but only if both tables had the same one.  A
+	 * foreign table that already had another must not be taken from that role.
 	 */
 	if (mirror->owner == before->relowner && mirror->owner != after->relowner)
 	{
@@ -277,17 +314,19 @@ lock_type_user(Oid relid)
 static void
 follow_set_expression(Oid relid, const AlterTableStmt *statement)
 {
-	bool		is_set = false;
+	bool		sets_expression = false;
 	bool		skips_partitions = !statement->relation->inh &&
 		get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE;
 
 	foreach_ptr(const AlterTableCmd, subcommand, statement->cmds)
-		is_set |= compat_is_set_expression(subcommand);
-	if (!is_set)
+		sets_expression |= compat_is_set_expression(subcommand);
+	if (!sets_expression)
 		return;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		if (mirror->source == relid && !skips_partitions)
+		bool		covers_source = mirror->source == relid && !skips_partitions;
+
+		if (covers_source)
 			continue;
 		if (is_tiered(mirror))
 			ereport(ERROR,
@@ -300,26 +339,20 @@ follow_set_expression(Oid relid, const AlterTableStmt *statement)
 }
 
 /*
- * Follows whatever the command has done to a relation, to its descendants, and to the tables that
- * use their row types.
+ * Calls check_tables() for each source that a table inherits from, unless the table is a partition.
+ * Raises 0A000 if such a source is tiered, because a child's keys are not checked, and would
+ * replace cold rows.
  */
 static void
-relation_changed(Oid relid, const Command *command)
+check_inheritance_parents(Oid relid, const Command *command)
 {
-	CommandId	start = command->before->curcid;
-	List	   *relids = with_descendants(list_make1_oid(relid));
-	int			checked = needs_check(command->statement) ? list_length(relids) : 0;
+	List	   *parents = relation_parents(relid, NULL);
 
-	if (IsA(command->statement, AlterTableStmt))
-		follow_set_expression(relid, (AlterTableStmt *) command->statement);
-	transparency_check_parents(relid);
-	foreach_oid(parent, relation_parents(relid, NULL))
+	if (get_rel_relispartition(relid))
+		return;
+	foreach_oid(parent, parents)
 	{
-		if (get_rel_relispartition(relid))
-			break;
-
-		/* A child's keys are not checked, and would replace cold rows. */
-		if (!command->is_drop && is_tiered(mirror_of_source(parent)))
+		if (!command->at_sql_drop && is_tiered(mirror_of_source(parent)))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot inherit from tiered table \"%s\"", get_rel_name(parent)),
@@ -327,35 +360,115 @@ relation_changed(Oid relid, const Command *command)
 		if (lock_source(parent) != NULL)
 			check_tables(parent, command);
 	}
-	for (int i = 0; i < list_length(relids); i++)
-	{
-		Oid			table = list_nth_oid(relids, i);
-		Oid			type = get_rel_type_id(table);
-		List	   *users = OidIsValid(type) ? type_users(type) : NIL;
-		Mirror	   *mirror;
+}
 
-		if (users != NIL && ddl_changes_row_type(ddl_read_change(table, start)))
+/*
+ * If the command has changed the row type of a relation, returns the tables that use the type, and
+ * otherwise NIL.  Marks their rows as stale, and lets their cold rows follow the change.
+ */
+static List *
+follow_row_type(Oid relid, const Command *command)
+{
+	CommandId	start = command->before->curcid;
+	Oid			type = get_rel_type_id(relid);
+	List	   *users = OidIsValid(type) ? type_users(type) : NIL;
+
+	if (users == NIL || !ddl_changes_row_type(ddl_read_change(relid, start)))
+		return NIL;
+	mark_all_rows(users);
+	foreach_oid(user, users)
+	{
+		if (lock_type_user(user) != NULL && mirror_tiering_column(user) != NULL)
+			follow_attributes(mirror_get(user), ddl_read_change(relid, start));
+	}
+	return users;
+}
+
+/*
+ * If a table is a source, locks it, and passes the command's changes of its owner, columns and key
+ * on to its mirror.  Returns whether it is a source.
+ */
+static bool
+follow_definition(Oid relid, const Command *command)
+{
+	CommandId	start = command->before->curcid;
+	Mirror	   *mirror = lock_source(relid);
+
+	if (mirror == NULL)
+		return false;
+	if (mirror_has_target(mirror))
+	{
+		ddl_protect_main("alter the source of", get_rel_name(mirror->target));
+		mirror_check_not_nested();
+		follow_privileges(mirror, start);
+		follow_columns(mirror, command->statement, start);
+	}
+	return true;
+}
+
+/*
+ * Follows the tables that use a changed row type, except for those in the list "followed".
+ *
+ * They include typed tables, whose own columns and row types have changed too.  So each round can
+ * find more users for the next one.
+ */
+static void
+follow_type_users(List *users, const List *followed, const Command *command)
+{
+	List	   *pending = list_difference_oid(users, followed);
+
+	while (pending != NIL)
+	{
+		List	   *found = NIL;
+
+		foreach_oid(user, pending)
 		{
-			/* The users include typed tables, whose own columns have changed. */
-			mark_all_rows(users);
-			foreach_oid(user, users)
-			{
-				if (lock_type_user(user) != NULL && mirror_tiering_column(user) != NULL)
-					follow_attributes(mirror_get(user), ddl_read_change(table, start));
-			}
-			relids = list_concat_unique_oid(relids, users);
+			found = list_concat_unique_oid(found, follow_row_type(user, command));
+			(void) follow_definition(user, command);
 		}
-		if ((mirror = lock_source(table)) != NULL && mirror_has_target(mirror))
-		{
-			ddl_protect_main("alter the source of", get_rel_name(mirror->target));
-			mirror_check_not_nested();
-			follow_privileges(mirror, start);
-			follow_columns(mirror, command->statement, start);
-		}
-		if (i < checked && (mirror != NULL || table == relid))
-			check_tables(table, command);
+		followed = list_concat_copy(followed, pending);
+		pending = list_difference_oid(found, followed);
 	}
 }
+
+/*
+ * Updates the mirrors that depend on a relation which the command has created or altered.  Raises
+ * an error for a change that one of them cannot follow.
+ *
+ * It first checks the relation's place among its parents.  It then updates the mirrors of the
+ * relation and its descendants, and restores their triggers.  Last come the tables that use one of
+ * their row types, whose triggers the command cannot have touched.
+ */
+static void
+relation_changed(Oid relid, const Command *command)
+{
+	List	   *tree = with_descendants(list_make1_oid(relid));
+	bool		checks_tables = needs_check(command->statement);
+	List	   *users = NIL;
+
+	if (IsA(command->statement, AlterTableStmt))
+		follow_set_expression(relid, (AlterTableStmt *) command->statement);
+	transparency_check_parents(relid);
+	check_inheritance_parents(relid, command);
+
+	foreach_oid(table, tree)
+	{
+		bool		is_source;
+
+		users = list_concat_unique_oid(users, follow_row_type(table, command));
+		is_source = follow_definition(table, command);
+
+		/*
+		 * The check of relid covers the mirrors that contain it.  A
+		 * descendant needs another only for a mirror of its own.
+		 */
+		if (checks_tables && (table == relid || is_source))
+			check_tables(table, command);
+	}
+	follow_type_users(users, tree, command);
+}
+
+/* ---- the objects of a command ---- */
 
 /* Removes what is left of a mirror that has lost its source or its foreign table. */
 static void
@@ -385,52 +498,68 @@ follow_dumped_trigger(const FormData_pg_trigger *trigger, CommandTag tag)
 
 	if (tag == CMDTAG_CREATE_TRIGGER && mirror == NULL)
 		mirror_adopt(trigger->tgrelid, label);
-	if (tag != CMDTAG_DROP_TRIGGER || mirror == NULL || strcmp(mirror->name, label) != 0)
-		return;
-	ddl_protect_main("alter the source of", get_rel_name(mirror->target));
-	mirror_detach(mirror,
-				  _("Its trigger has been dropped.  Unless it is tiered, it resumes when the restore recreates that."));
+	else if (tag == CMDTAG_DROP_TRIGGER && mirror != NULL && strcmp(mirror->name, label) == 0)
+	{
+		ddl_protect_main("alter the source of", get_rel_name(mirror->target));
+		mirror_detach(mirror,
+					  _("Its trigger has been dropped.  Unless it is tiered, it resumes when the restore recreates that."));
+	}
+}
+
+/* Returns the snapshot that sees the event's objects in the catalogs, or NULL for the latest. */
+static Snapshot
+object_snapshot(const Command *command)
+{
+	return command->at_sql_drop ? command->before : NULL;
 }
 
 /*
- * Returns the table whose mirror an object of the command can affect, or InvalidOid.  Also handles
- * the object itself if it is a trigger or a dropped table.
+ * Follows a trigger that the command has created, altered or dropped, and returns its table.
+ * Returns InvalidOid if the trigger is internal or cannot be found.
  */
 static Oid
-affected_table(const ObjectAddress *object, const Command *command)
+follow_trigger(Oid oid, const Command *command)
 {
-	Snapshot	snapshot = command->is_drop ? command->before : NULL;
-	HeapTuple	row;
+	HeapTuple	row = system_row(TriggerRelationId, TriggerOidIndexId, oid,
+								 object_snapshot(command));
+	Form_pg_trigger trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
+
+	if (trigger == NULL || trigger->tgisinternal)
+		return InvalidOid;
+	if (!command->at_sql_drop && mirror_get(trigger->tgrelid) != NULL)
+		mirror_check_target_triggers(trigger->tgrelid);
+	if (mirror_trigger_label(trigger) != NULL && session_restores_dump())
+		follow_dumped_trigger(trigger, command->tag);
+	return trigger->tgrelid;
+}
+
+/*
+ * Follows an object of the command if it is a trigger or a dropped table.  Returns the relation
+ * that the object is or belongs to, or InvalidOid if the object cannot affect a mirror.
+ */
+static Oid
+follow_object(const ObjectAddress *object, const Command *command)
+{
+	Oid			oid = object->objectId;
+	HeapTuple	index;
 
 	if (object->classId == TriggerRelationId)
-	{
-		Form_pg_trigger trigger;
-
-		row = system_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
-		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
-		if (trigger == NULL || trigger->tgisinternal)
-			return InvalidOid;
-		if (!command->is_drop && mirror_get(trigger->tgrelid) != NULL)
-			mirror_check_target_triggers(trigger->tgrelid);
-		if (mirror_trigger_label(trigger) != NULL && session_restores_dump())
-			follow_dumped_trigger(trigger, command->tag);
-		return trigger->tgrelid;
-	}
+		return follow_trigger(oid, command);
 	if (object->classId != RelationRelationId)
 		return InvalidOid;
-	row = system_row(IndexRelationId, IndexRelidIndexId, object->objectId, snapshot);
-	if (row != NULL)
-		return ((Form_pg_index) GETSTRUCT(row))->indrelid;
-	if (command->is_drop && object->objectSubId == 0)
+	index = system_row(IndexRelationId, IndexRelidIndexId, oid, object_snapshot(command));
+	if (index != NULL)
+		return ((Form_pg_index) GETSTRUCT(index))->indrelid;
+	if (command->at_sql_drop && object->objectSubId == 0)
 	{
 		bool		was_prepared = is_prepared_drop(command) &&
-			list_member_oid(command->leaving, object->objectId);
+			list_member_oid(command->leaving, oid);
 
-		table_dropped(object->objectId, command);
+		table_dropped(oid, command);
 		if (!was_prepared)
-			child_vanished(relation_parents(object->objectId, snapshot));
+			child_vanished(relation_parents(oid, command->before));
 	}
-	return object->objectId;
+	return oid;
 }
 
 /*
@@ -473,35 +602,43 @@ check_dropped_source(const ObjectAddress *object)
 		dropped_source_check(mirror);
 }
 
-/* Follows the changes of all objects that the command has created, altered or dropped. */
+/*
+ * Follows the objects that the command has dropped, at sql_drop, or else those that it has created
+ * or altered.  Ends the mirrors that have lost a table, and calls relation_changed() once for each
+ * remaining table that one of the objects belongs to.  Raises an error if a drop would lose rows or
+ * cold values, or if a new foreign key refers to a tiered table.
+ */
 static void
 objects_changed(const Command *command)
 {
-	List	   *objects = ddl_event_objects(command->is_drop ? EVENT_DROPPED : EVENT_CHANGED);
+	List	   *objects = ddl_event_objects(command->at_sql_drop ? EVENT_DROPPED : EVENT_CHANGED);
 	List	   *relids = NIL;
-	ListCell   *cell;
 
-	/* This comes first, because a mirror ends if its source is among them. */
-	if (command->is_drop)
+	/* Check first, because follow_object() ends a dropped source's mirror. */
+	if (command->at_sql_drop)
 	{
-		foreach(cell, objects)
+		foreach_ptr(const ObjectAddress, object, objects)
 		{
-			check_dropped_column(lfirst(cell));
-			check_dropped_source(lfirst(cell));
+			check_dropped_column(object);
+			check_dropped_source(object);
 		}
 	}
-	foreach(cell, objects)
-		relids = lappend_oid(relids, affected_table(lfirst(cell), command));
+
+	foreach_ptr(const ObjectAddress, object, objects)
+		relids = lappend_oid(relids, follow_object(object, command));
 	list_sort(relids, list_oid_cmp);
 	list_deduplicate_oid(relids);
-	foreach(cell, relids)
+
+	foreach_oid(relid, relids)
 	{
-		if (!command->is_drop)
-			eviction_check_new_references(lfirst_oid(cell), command->before);
-		if (relation_exists(lfirst_oid(cell)) && !creates_lone_table(command->statement))
-			relation_changed(lfirst_oid(cell), command);
+		if (!command->at_sql_drop)
+			eviction_check_new_references(relid, command->before);
+		if (relation_exists(relid) && !creates_lone_table(command->statement))
+			relation_changed(relid, command);
 	}
 }
+
+/* ---- events ---- */
 
 /*
  * Marks all rows as stale for tables that use an enum whose label has been renamed.  Raises 0A000
@@ -537,35 +674,45 @@ check_tables_left(const Command *command)
 	}
 }
 
-/* Follows a command at the event sql_drop or ddl_command_end. */
+/*
+ * Updates the mirrors that a command has affected, at the event sql_drop or ddl_command_end.
+ *
+ * - DROP TABLE, DROP SCHEMA and DROP OWNED are followed at sql_drop, by their objects.  At their
+ * end, it only remains to check that the tables which were prepared for the drop are gone.
+ *
+ * - ATTACH and DETACH PARTITION move rows into or out of a source.
+ *
+ * - ALTER TYPE of an enum changes stored values if it renames a label, but not if it adds one.
+ *
+ * - Any other command is followed by its objects, at both events.
+ */
 static void
 after_command(const Command *command)
 {
 	const Node *statement = command->statement;
-	const AlterEnumStmt *alter_enum = (const AlterEnumStmt *) statement;
+	bool		at_command_end = !command->at_sql_drop;
 
-	if (is_prepared_drop(command) && !command->is_drop)
+	if (is_prepared_drop(command) && at_command_end)
 		check_tables_left(command);
 	else if (partition_clause(statement) != NULL)
+		partitions_changed(command);
+	else if (IsA(statement, AlterEnumStmt))
 	{
-		Oid			parent = ddl_event_target();
-		bool		is_followed = mirrors_containing(parent) != NIL ||
-			subscription_covers(parent) || transparency_is_in_use();
-		List	   *before = is_followed ? relation_children(parent, command->before) : NIL;
-		List	   *after = is_followed ? relation_children(parent, NULL) : NIL;
-		List	   *moved;
+		bool		renames_label = ((const AlterEnumStmt *) statement)->oldVal != NULL;
 
-		if (first_subcommand(statement)->subtype == AT_AttachPartition)
-			moved = list_difference_oid(after, before);
-		else
-			moved = list_difference_oid(before, after);
-		foreach_oid(child, moved)
-			partition_moved(command, parent, child);
+		if (renames_label)
+			retype_all_rows(type_users(ddl_event_target()));
 	}
-	else if (!IsA(statement, AlterEnumStmt))
+	else
 		objects_changed(command);
-	else if (alter_enum->oldVal != NULL)
-		retype_all_rows(type_users(ddl_event_target()));
+}
+
+/* Is the command part of pg_upgrade, or of one of this extension's own scripts? */
+static bool
+is_installing(void)
+{
+	return IsBinaryUpgrade ||
+		(creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", true));
 }
 
 /* Describes the command of the EventTriggerData arg, and prepares for it or follows it. */
@@ -576,7 +723,7 @@ follow_command(void *arg)
 	Command		command = {
 		.statement = trigger->parsetree,
 		.tag = trigger->tag,
-		.is_drop = strcmp(trigger->event, "sql_drop") == 0
+		.at_sql_drop = strcmp(trigger->event, "sql_drop") == 0
 	};
 
 	/*
@@ -585,14 +732,18 @@ follow_command(void *arg)
 	 */
 	CommandId	start = ActiveSnapshotSet() ? GetActiveSnapshot()->curcid : FirstCommandId;
 
-	/* ALTER TABLE can also drop objects, but is followed at its end. */
-	if (IsBinaryUpgrade ||
-		(creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", true)) ||
-		(command.is_drop && IsA(command.statement, AlterTableStmt)))
+	if (is_installing())
 		return;
+
+	/* ALTER TABLE can also drop objects, but is followed at its end. */
+	if (command.at_sql_drop && IsA(command.statement, AlterTableStmt))
+		return;
+
+	/* See all that is committed, but none of the command's own changes. */
 	PushCopiedSnapshot(GetLatestSnapshot());
 	command.before = GetActiveSnapshot();
 	command.before->curcid = start;
+
 	if (command.tag == CMDTAG_CREATE_SUBSCRIPTION || command.tag == CMDTAG_ALTER_SUBSCRIPTION)
 		subscription_check_command(command.statement);
 	else if (mirror_targets(1) != NIL || session_restores_dump())
