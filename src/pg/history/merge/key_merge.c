@@ -50,7 +50,8 @@ typedef struct MergedRow
 	const RowVersion *current;	/* NULL if the table lacks the key */
 	const RowVersion *origin;	/* the version that the cells began as; NULL
 								 * if the row does not exist */
-	bool		is_touched;		/* have others written it since this step? */
+	bool		is_touched;		/* have others written it after the commits
+								 * that are being undone? */
 	Bitmapset  *disputed;		/* columns that earlier steps found changed */
 	bool		is_combined;	/* has it changes of both sides? */
 	RowConflicts *conflicts;	/* where its last conflict is recorded, or
@@ -379,6 +380,9 @@ continues(const MergedRow *row, const RowVersion *previous, const RowVersion *ol
  *
  * Steps that continue each other are merged as one change, from "old" to "new".  Otherwise the
  * result would depend on whether a commit of other rows happened to lie between them.
+ *
+ * In a revert, other commits can have written the key between two steps.  That concerns only the
+ * steps that follow in the list, so row->is_touched is not set until the next change begins.
  */
 static void
 apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
@@ -386,21 +390,28 @@ apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 	const RowVersion *old = NULL;
 	const RowVersion *new = NULL;
 	bool		has_change = false;
-	bool		is_touched = false; /* within that change */
+	bool		touches_next_change = false;
 
 	while (next < end)
 	{
 		const RowVersion *sets[SETS_PER_STEP] = {0};
 		int			step = next->set / SETS_PER_STEP;
-		bool		deletes_touched;
+		bool		deletes_touched_row;
 
+		/* Collect this step's versions of the key. */
 		for (; next < end && next->set / SETS_PER_STEP == step; next++)
 			sets[next->set % SETS_PER_STEP] = next;
-		is_touched |= sets[SET_TOUCHED] != NULL;
+		touches_next_change |= sets[SET_TOUCHED] != NULL;
 		if (sets[SET_OLD] == NULL && sets[SET_NEW] == NULL)
 			continue;
-		deletes_touched = is_touched && sets[SET_NEW] == NULL;
-		if (has_change && (!continues(row, new, sets[SET_OLD]) || deletes_touched))
+
+		/*
+		 * Merge the change so far, unless this step extends it.  Deleting a
+		 * row that others have written must be a change of its own, even if
+		 * the values are equal, so that may_delete() sees the conflict.
+		 */
+		deletes_touched_row = touches_next_change && sets[SET_NEW] == NULL;
+		if (has_change && (!continues(row, new, sets[SET_OLD]) || deletes_touched_row))
 		{
 			Bitmapset  *disputed = find_disputed(row, old);
 
@@ -408,11 +419,13 @@ apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
 			row->disputed = bms_join(row->disputed, disputed);
 			has_change = false;
 		}
+
+		/* Begin a change with this step, or extend the current one. */
 		if (!has_change)
 		{
 			old = sets[SET_OLD];
-			row->is_touched |= is_touched;
-			is_touched = false;
+			row->is_touched |= touches_next_change;
+			touches_next_change = false;
 		}
 		new = sets[SET_NEW];
 		has_change = true;
@@ -522,6 +535,8 @@ find_gained(const KeyMerge *merge, const RowSet *keys)
  * Applies a single step to the keys that the current version has left alone, without reading their
  * other columns.  "live" has the old rows that are still at their positions.  Reduces the step to
  * the remaining keys, which are contested, and returns their current rows.
+ *
+ * The change takes over "live" and the step's former set of new rows, without copying them.
  */
 static RowSet *
 apply_uncontested(const KeyMerge *merge, MergeStep *step, RowSet *live)
@@ -529,18 +544,29 @@ apply_uncontested(const KeyMerge *merge, MergeStep *step, RowSet *live)
 	RowSet	   *contested = row_set_copy(step->old);
 	RowSet	   *changed;
 	RowSet	   *current;
+	RowSet	   *contested_old;
+	RowSet	   *contested_new;
 
+	/* A key is contested if its old row has moved, or others have written it. */
 	row_set_move(contested, live, NULL);
 	row_set_add(contested, step->touched);
+
+	/* So is the key of a new row, if the table has gained a row with it. */
 	changed = row_set_union(contested, step->new);
 	current = row_set_semijoin(merge->key, find_gained(merge, changed), changed);
 	row_set_add(contested, current);
+
+	/* Separate the contested rows.  An old one that is live is also current. */
+	contested_old = row_set_semijoin(merge->key, step->old, contested);
+	contested_new = row_set_semijoin(merge->key, step->new, contested);
+	row_set_move(live, contested_old, current);
+	row_set_move(step->new, contested_new, NULL);
+
+	/* The rest goes straight to the change. */
 	merge->change->removals = live;
 	merge->change->additions = step->new;
-	step->old = row_set_semijoin(merge->key, step->old, contested);
-	step->new = row_set_semijoin(merge->key, step->new, contested);
-	row_set_move(merge->change->removals, step->old, current);
-	row_set_move(merge->change->additions, step->new, NULL);
+	step->old = contested_old;
+	step->new = contested_new;
 	return current;
 }
 
