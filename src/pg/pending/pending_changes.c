@@ -134,13 +134,23 @@ supersede(ChangeBuilder *builder, const RegisteredFile *file)
 											  (void *) file->file.task.path);
 }
 
+/*
+ * Does a spilled file have the column LAKE_FIELD_ORIGIN, which must not be committed?  Only such a
+ * file gets a name mapping of its own; see pending_add_file().
+ */
+static bool
+has_origin_column(const RegisteredFile *file)
+{
+	return file->file.task.name_mapping != NULL;
+}
+
 /* Adds a spilled file to the commit, rewriting it if it has deleted rows or origins. */
 static void
 add_spilled_file(ChangeBuilder *builder, const RegisteredFile *file)
 {
 	uint64		deleted = pending_count_deleted(file);
 
-	if (deleted == 0 && file->file.task.name_mapping == NULL)
+	if (deleted == 0 && !has_origin_column(file))
 	{
 		builder->added = lappend(builder->added, (void *) file->file.written);
 		return;
@@ -283,7 +293,7 @@ declare_files(ChangeBuilder *builder, int first, bool merges)
 		const RegisteredFile *file = table->log.files[i];
 		uint64		deleted = pending_count_deleted(file);
 
-		if ((deleted > 0 || file->file.task.name_mapping != NULL) && deleted < file->file.row_count)
+		if ((deleted > 0 || has_origin_column(file)) && deleted < file->file.row_count)
 			declare_file(builder, file);
 	}
 	for (int i = 0; i < table->registry.count && !table->extent.is_truncated; i++)

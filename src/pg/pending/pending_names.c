@@ -96,6 +96,10 @@ exchange_names(const NameExchange *exchange)
 	pin_exchange(exchange->from.key, exchange->to.key);
 }
 
+/*
+ * Returns the palloc'd key and identifier under which the logs of a server's table are found.
+ * is_path says that the table is addressed by its location, and not by a catalog entry.
+ */
 static LogName
 make_name(const LakeServerOptions *server, TableIdent ident, bool is_path)
 {

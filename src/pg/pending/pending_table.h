@@ -421,7 +421,10 @@ extern void pending_forget(void);
 /* Does this log (not its chain) hold added or deleted rows? */
 extern bool pending_has_rows(const PendingTable *table);
 
-/* Is the log independent of any table, for example after a rollback? */
+/*
+ * Is the log unused, as after a rollback to a savepoint?  It then has no operations, no earlier log
+ * in its chain and no running write, so it can be given another version or other credentials.
+ */
 extern bool pending_is_blank(const PendingTable *table);
 
 /* Does the log or its chain hold any change to commit? */

@@ -481,7 +481,7 @@ close_attempt(Attempt *attempt)
 	commit_intent_delete_own();
 }
 
-/* Allows cancels again, because other wrappers commit next, which can take long. */
+/* Cancels are allowed again because other wrappers commit next, which can take long. */
 void
 external_commit_finish(void)
 {

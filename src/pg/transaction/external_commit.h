@@ -45,9 +45,13 @@ extern CommitResult external_commit(const ExternalChange *changes, int count);
 extern void external_commit_check_failure(void);
 
 /*
- * Call this when all lake tables are committed, whatever their catalogs.
- * Raises 40001 if a SERIALIZABLE read of an external table is no longer
- * valid.
+ * Ends our part of the commit.  Call this when all lake tables are committed, whatever their
+ * catalogs.
+ *
+ * After a successful external_commit(), resumes interrupts.  If a rejected attempt could still take
+ * effect, treats it as committed, because its retry had nothing left to send.  If there is neither,
+ * raises 40001 if a SERIALIZABLE read of an external table is no longer valid.  In the other cases,
+ * external_commit() has checked that.
  */
 extern void external_commit_finish(void);
 
