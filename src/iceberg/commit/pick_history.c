@@ -210,6 +210,7 @@ pick_history_find_duplicate(LakeArena *arena, const PickHistory *history)
 const SnapshotInfo *
 pick_history_find_revert(const PickHistory *history, size_t newest, size_t oldest)
 {
+	lake_assert(newest <= oldest && oldest < history->count);
 	for (size_t i = 0; i < oldest; i++)
 	{
 		const SnapshotInfo *info = find_origin(history->index, history->target[i]).source;

@@ -71,7 +71,11 @@ extern const Conflict *pick_history_find_published(LakeArena *arena, const LakeT
 												   ObjectStore *store, int64_t target_id,
 												   const char *wap_id);
 
-/* Returns a commit of the target that has reverted one at these positions, or NULL. */
+/*
+ * Returns a commit of the target that has reverted one at the positions from newest to oldest, or
+ * NULL.  Both must be positions of retained snapshots: newest <= oldest < history->count.  Not
+ * every result of pick_history_position() is one.
+ */
 extern const SnapshotInfo *pick_history_find_revert(const PickHistory *history, size_t newest,
 													size_t oldest);
 

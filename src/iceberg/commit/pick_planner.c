@@ -162,6 +162,8 @@ is_in_effect(const PickHistory *history, const SnapshotInfo *info)
 
 	if (change == NULL)
 		return false;
+
+	/* applied_by is one of history->target, so it has a valid position. */
 	position = pick_history_position(history, change->applied_by->id);
 	return pick_history_find_revert(history, position, position) == NULL;
 }
