@@ -1,7 +1,8 @@
 /*
  * Creating, altering and dropping the queue and the foreign table of a mirror.
  *
- * The caller must have checked privileges.  No event trigger sees these changes.
+ * The caller must have checked privileges, unless a function says that it does.  No event trigger
+ * sees these changes.
  */
 #ifndef LAKE_MIRROR_OBJECTS_H
 #define LAKE_MIRROR_OBJECTS_H
@@ -12,7 +13,8 @@
 
 /*
  * Returns the names (Strings) of the columns that identify the rows of the locked source, or NIL
- * if it has no suitable primary key or replica identity index.
+ * if it has no suitable primary key or replica identity index.  The primary key is preferred.  For
+ * a tiered mirror, the tiering column is appended unless it is one of them.
  */
 extern List *mirror_choose_key(const Mirror *mirror);
 
@@ -53,7 +55,11 @@ extern void mirror_copy_column(const Mirror *mirror, const char *name);
 /* Drops a column from the foreign table and the queue. */
 extern void mirror_drop_column(const Mirror *mirror, const char *name, DropBehavior behavior);
 
-/* Renames a column in the foreign table and in the queue. */
+/*
+ * Renames a column in the foreign table, in the tables that inherit from it, and in the queue, and
+ * locks them all exclusively.  Raises 42501 unless the current user owns each of them other than
+ * the queue, and 42P16 if one inherits the column from several parents.
+ */
 extern void mirror_rename_column(const Mirror *mirror, const char *from, const char *to);
 
 /*
@@ -68,7 +74,13 @@ extern void mirror_warn_detached(const Mirror *mirror, const char *reason);
 /* Returns why a locked foreign table cannot mirror a locked source, as a sentence, or NULL. */
 extern const char *mirror_find_difference(Oid target, Oid source, bool is_tiered);
 
-/* Drops what is left of a mirror, except for its two tables. */
+/*
+ * Ends a mirror, if the table is one: drops its triggers, queue, state and definition.  Its source
+ * and its foreign table remain, and may have been dropped already.
+ *
+ * Also drops the foreign table's columns that no refresh has given a field yet.  If that fails, as
+ * it does if a view uses one, those columns are bound to field ids that do not exist.
+ */
 extern void mirror_drop_objects(Oid target);
 
 #endif							/* LAKE_MIRROR_OBJECTS_H */

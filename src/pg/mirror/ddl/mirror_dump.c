@@ -60,6 +60,9 @@ PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
 
+/* The letters in DUMP_STALE with which version 0.7.0 marked a restore that it had yet to repair */
+#define UNREPAIRED_KINDS "lc"
+
 /* The columns of lake.mirror_dump, counting from 0 */
 enum
 {
@@ -229,6 +232,27 @@ dump_mirror(const DumpOutput *output, const Mirror *mirror)
 }
 
 /*
+ * Locks the queue of a mirror, and returns the definition as it is then, or NULL if it has ended.
+ * The queue can be replaced while we wait, and the new one is then locked too.
+ *
+ * The foreign table must stay unlocked.  DDL locks it, and then waits for pg_dump's lock on the
+ * source.
+ */
+static const Mirror *
+lock_queue(const Mirror *mirror)
+{
+	Oid			locked = InvalidOid;
+
+	while (mirror != NULL && mirror->queue != locked)
+	{
+		locked = mirror->queue;
+		LockRelationOid(locked, AccessShareLock);
+		mirror = mirror_get(mirror->target);
+	}
+	return mirror;
+}
+
+/*
  * Dumps each mirror, provided that the user can also read lake.catalog_identity.  The privilege on
  * the source is not enough, because a queue has the keys of deleted rows too.
  */
@@ -249,14 +273,7 @@ mirror_dump_rows(RowCallback callback, void *arg)
 
 		if (mirror == NULL || !may_read(mirror->source))
 			continue;
-
-		/*
-		 * DDL locks the foreign table, and then waits for pg_dump's lock on
-		 * the source.  So we must lock only the queue, which can be replaced.
-		 */
-		for (Oid queue = InvalidOid; mirror != NULL && mirror->queue != queue;
-			 mirror = mirror_get(lfirst_oid(cell)))
-			LockRelationOid(queue = mirror->queue, AccessShareLock);
+		mirror = lock_queue(mirror);
 		if (mirror != NULL && mirror_has_target(mirror) && may_read(mirror->source) &&
 			get_rel_relkind(mirror->queue) == RELKIND_RELATION && !mirror_key_is_damaged(mirror))
 			dump_mirror(&output, mirror);
@@ -482,6 +499,36 @@ is_unused(const Mirror *mirror)
 		(mirror->phase == MIRROR_SCHEMA_ONLY && mirror_queue_count(mirror, SnapshotSelf, 1) == 0);
 }
 
+/* Does a result of stale_kinds() stand for any rows?  MIRROR_NO_ROWS only asks for a refresh. */
+static bool
+has_stale_rows(const char *kinds)
+{
+	for (const char *kind = kinds; *kind != '\0'; kind++)
+	{
+		if (*kind != MIRROR_NO_ROWS)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Raises 55000 unless a restored queue suits its mirror.  A forged dump could name any columns, and
+ * "key" lists those that it has named.
+ */
+static void
+check_restored_queue(const Mirror *mirror, const MirrorState *state, const List *key)
+{
+	mirror_check(mirror);
+
+	/* This fails unless the queue has the tiering column, with a valid type. */
+	(void) boundary_of(mirror, state);
+	foreach_ptr(const String, name, key)
+	{
+		if (!mirror_is_key_type(mirror_column_type(mirror->queue, name->sval)))
+			throw_mismatch();
+	}
+}
+
 /*
  * Restores the policy, the boundary and the number of the last refresh from a dump's row, and puts
  * the mirror in MIRROR_RESTORED.  key lists the columns of the dumped key, or is NIL.
@@ -499,11 +546,8 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 				errmsg("it has already been used in this database"),
 				errhint("Its cold rows are unchanged.  Restore the whole dump into a new database."));
 
-	/*
-	 * Reject an absurd number, and the letters with which version 0.7.0
-	 * marked a restore that it had not yet repaired.
-	 */
-	if (state.refresh > PG_INT64_MAX / 2 || strpbrk(stale, "lc") != NULL)
+	/* Reject a number that could overflow, and an unrepaired restore. */
+	if (state.refresh > PG_INT64_MAX / 2 || strpbrk(stale, UNREPAIRED_KINDS) != NULL)
 		throw_mismatch();
 	mirror->phase = MIRROR_RESTORED;
 	mirror->source = source;
@@ -515,17 +559,14 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 		mirror_store(mirror);
 	else
 		mirror_create_queue(mirror, key, false);
-	mirror_check(mirror);
-	(void) boundary_of(mirror, &state);
-	foreach_ptr(const String, name, key)
-	{
-		if (!mirror_is_key_type(mirror_column_type(mirror->queue, name->sval)))
-			throw_mismatch();
-	}
+	check_restored_queue(mirror, &state, key);
 	mirror_state_replace(mirror->target, NULL, &state);
 
-	/* MIRROR_NO_ROWS must not exempt the source from the comparison. */
-	if (strspn(stale, "n") < strlen(stale))
+	/*
+	 * The dump does not say which rows were stale, so all are.  That exempts
+	 * the source from the claim's comparison, which MIRROR_NO_ROWS must not.
+	 */
+	if (has_stale_rows(stale))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
 	state.tiering.boundary = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);

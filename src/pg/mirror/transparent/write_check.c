@@ -240,7 +240,6 @@ keep_only_table(Check *check)
 	query->jointree = makeFromExpr(list_make1(reference_to(table->rtindex)),
 								   (Node *) make_ands_explicit(quals));
 	table->level = query;
-	check->is_partial = true;
 }
 
 /* Leaves out whatever cannot be evaluated a second time. */
@@ -254,7 +253,10 @@ reduce_check(Check *check)
 	foreach_ptr(Node, rte, query->rtable)
 		keeps_joins &= can_repeat(check, rte);
 	if (!keeps_joins)
+	{
 		keep_only_table(check);
+		check->is_partial = true;
+	}
 	foreach_ptr(Node, qual, conjuncts(query->jointree->quals))
 	{
 		if (can_repeat(check, qual))
@@ -380,6 +382,7 @@ select_first_rows(const Check *check)
 
 /*
  * Removes OFFSET from the subqueries that a locking clause covers, where it would skip cold rows.
+ * Such a subquery loses its LIMIT too, which counted from the offset.
  */
 static void
 remove_offsets(const Query *query)
@@ -428,7 +431,11 @@ source_oid(const Mirror *mirror)
 					 true);
 }
 
-/* Adds a check for a query's rows, or for those of them that satisfy a condition. */
+/*
+ * Makes the statement fail if the query "rows" returns a row that satisfies qual, which may be
+ * NULL.  The query loses its locking clause, and becomes part of an unused column of the statement,
+ * which yields the source's OID for such a row.  name is the kind of check; see run_checks.h.
+ */
 static void
 add_check(Query *statement, const Mirror *mirror, Query *rows, Expr *qual, const char *name)
 {
@@ -518,8 +525,13 @@ check_unmatched_rows(Query *merge, Surroundings around)
 		check = begin_check(merge, 0, around);
 		check.query->jointree->quals = make_and_qual(copyObject(merge->jointree->quals),
 													 copyObject(action->qual));
+
+		/*
+		 * Leaving out the join does not make the check partial.  The action's
+		 * condition refers only to the target, and a cold row that has a match
+		 * makes the statement fail anyway.
+		 */
 		keep_only_table(&check);
-		check.is_partial = false;
 		finish_check(merge, &check);
 	}
 }
