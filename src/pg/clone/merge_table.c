@@ -570,6 +570,10 @@ merge_tables(FunctionCallInfo fcinfo, List *relids, const SchemaOrigin *origin)
 	PopActiveSnapshot();
 }
 
+/*
+ * Implements lake.merge_table(): merges one clone into its source, makes it a new clone of the
+ * result, and returns a row that reports the outcome.
+ */
 Datum
 lakefdw_merge_table(PG_FUNCTION_ARGS)
 {
@@ -656,6 +660,10 @@ merge_find_conflicts(Oid relid)
 	const Hold *hold = clone_find_obstacle(relid) ? NULL : hold_of(clone_open_head(relid)->table);
 	bool		is_merged = hold != NULL && hold->is_merged;
 
+	/*
+	 * The state before a merge cannot be merged again, but can be examined.  A
+	 * table without a hold is accepted only in a cloned schema.
+	 */
 	if ((!is_merged && merge_obstacle(relid) != NULL) ||
 		(hold == NULL && origin_read(get_rel_namespace(relid)) == NULL))
 		ereport(ERROR,
