@@ -153,6 +153,8 @@ read_definition(Oid relid)
 	if (row != NULL)
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
 	table_close(rel, AccessShareLock);
+
+	/* A null column has the value 0, which becomes InvalidOid or NULL. */
 	return (Mirror)
 	{
 		.phase = DatumGetInt16(values[MIRROR_PHASE]),
@@ -296,6 +298,7 @@ mirror_of_target(Oid target)
 {
 	Mirror	   *mirror = mirror_get(target);
 
+	/* Report a table that is no mirror as one without a source. */
 	if (mirror == NULL)
 		mirror_check(&(Mirror) {.target = target, .owner = relation_owner(target)});
 	if (OidIsValid(mirror->source))
@@ -777,6 +780,8 @@ mirror_become_owner(const Mirror *mirror)
 	Mirror		current = *mirror;
 
 	current.owner = relation_owner(mirror->target);
+
+	/* If the owners differ, mirror_check() raises the error. */
 	if (relation_exists(mirror->source) &&
 		relation_owner(mirror->source) != current.owner)
 		mirror_check(&current);

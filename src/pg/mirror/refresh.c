@@ -45,13 +45,14 @@
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
 #define MIN_ENTRIES_FOR_COPY 100000
 
+/* The state of one refresh */
 typedef struct Refresh
 {
 	const Mirror *mirror;
 	Snapshot	snapshot;
 	MirrorState state;
 	Boundary	boundary;
-	int64		entries;
+	int64		entries;		/* in the queue, under that snapshot */
 	bool		copies_all;		/* copy even the rows that are not stale? */
 	bool		is_embedded;	/* will the transaction do more with the
 								 * mirror? */
@@ -135,6 +136,7 @@ refresh_probe_lake(const Mirror *mirror)
 		ReThrowError(error);
 }
 
+/* The arguments and the result of mirror_run_query() */
 typedef struct LakeQuery
 {
 	const Mirror *mirror;
@@ -144,6 +146,7 @@ typedef struct LakeQuery
 	uint64		rows;
 } LakeQuery;
 
+/* mirror_writer_run callback: runs the LakeQuery arg, and stores its number of rows. */
 static void
 run_lake_query(void *arg)
 {

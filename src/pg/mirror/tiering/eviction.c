@@ -68,13 +68,14 @@
 /* How long the rows that keep_lake has deleted can be recovered */
 #define RECOVERY_MS			(7 * USECS_PER_DAY / 1000)
 
+/* The state of one eviction_step() */
 typedef struct Eviction
 {
 	const Mirror *mirror;
 	MirrorState state;
 	Boundary	boundary;
 	QueryScope	scope;
-	bool		has_progress;
+	bool		has_progress;	/* has a row or partition left the source? */
 	Timestamp	expiry;			/* keep_lake deletes the rows below this */
 
 	/* The rows that are about to be deleted */
@@ -486,6 +487,7 @@ evict(void *arg)
 	const Mirror *mirror = self->mirror;
 	Timestamp	cutoff = cutoff_of(self, mirror->keep_local);
 	List	   *partitions;
+	Timestamp	limit;
 	int			nest_level = begin_brief_waits();
 
 	lock_partition_tree(mirror->source);
@@ -495,12 +497,20 @@ evict(void *arg)
 	read_state(self);
 	injection_point("mirror-search");
 	partitions = cutoff == DT_NOBEGIN ? NIL : cold_partition_list(mirror->source, &self->boundary);
-	evict_rows(self,
-			   with_late_rows(mirror, row_limit(partitions, cutoff, self->state.stale == NIL)));
+	limit = row_limit(partitions, cutoff, self->state.stale == NIL);
+	evict_rows(self, with_late_rows(mirror, limit));
+
+	/*
+	 * If no row has left, drop the first partition that is due and can go.
+	 * Without a key, only the oldest can, since no row of the lake below the
+	 * boundary may remain in the source (invariant 3 of boundary.c).
+	 */
 	foreach_ptr(const RangePartition, partition, partitions)
 	{
-		if (self->has_progress || partition->span.to > cutoff ||
-			(!mirror->has_key && foreach_current_index(partition) > 0))
+		bool		is_due = partition->span.to <= cutoff;
+		bool		is_oldest = foreach_current_index(partition) == 0;
+
+		if (self->has_progress || !is_due || (!mirror->has_key && !is_oldest))
 			break;
 		drop_partition(self, partition);
 	}
@@ -543,31 +553,36 @@ delete_expired_rows(void *arg)
 }
 
 /*
- * Deletes the cold rows that are past keep_lake, up to the first that is still in the source.
- * Rows age continuously, so the worker lets some accumulate.
+ * Is it time for the worker to apply keep_lake again?  If so, records that it does.  Rows age
+ * continuously, so it lets some accumulate, for a fraction of the time since the cutoff.
  */
+static bool
+begin_automatic_expiry(Eviction *self, Timestamp cutoff)
+{
+	TimestampTz now = GetCurrentTransactionStartTimestamp();
+	int64		pause = Min((now - cutoff) / PAUSE_FACTOR, MAX_PAUSE);
+
+	if (now - self->state.tiering.expired_at < pause)
+		return false;
+	self->state.tiering.expired_at = now;
+	mirror_state_set_tiering(self->mirror->target, &self->state.tiering);
+	return true;
+}
+
+/* Deletes the cold rows that are past keep_lake, up to the first that is still in the source. */
 static void
 expire_cold_rows(Eviction *self, bool is_automatic)
 {
 	const Mirror *mirror = self->mirror;
-	TimestampTz now = GetCurrentTransactionStartTimestamp();
 	Timestamp	cutoff = cutoff_of(self, mirror->keep_lake);
-	Timestamp	limit;
+	Timestamp	limit;			/* DT_NOBEGIN if nothing is to be deleted */
 
 	read_state(self);
 	limit = Min(cutoff, self->boundary.value);
-	if (is_automatic && limit != DT_NOBEGIN)
-	{
-		int64		pause = Min((now - cutoff) / PAUSE_FACTOR, MAX_PAUSE);
+	if (is_automatic && limit != DT_NOBEGIN && !begin_automatic_expiry(self, cutoff))
+		limit = DT_NOBEGIN;
 
-		if (now - self->state.tiering.expired_at < pause)
-			limit = DT_NOBEGIN;
-		else
-		{
-			self->state.tiering.expired_at = now;
-			mirror_state_set_tiering(mirror->target, &self->state.tiering);
-		}
-	}
+	/* Lower the limit to the oldest row that is in both tables, if any. */
 	if (limit != DT_NOBEGIN && mirror->has_key)
 	{
 		const char *oldest = psprintf("min(s.%s)", quote_identifier(self->boundary.column));
@@ -657,6 +672,8 @@ eviction_step(Oid target, bool is_automatic)
 	self = palloc0(sizeof *self);
 	self->mirror = mirror;
 	self->boundary = boundary_of(mirror, &state);
+
+	/* A lock conflict rolls the batch back, and leaves it to a later step. */
 	if (may_have_due_rows(self))
 		error = lake_try_all(evict, self);
 	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)

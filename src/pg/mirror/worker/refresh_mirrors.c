@@ -61,6 +61,9 @@ PG_FUNCTION_INFO_V1(lakefdw_refresh_mirrors);
 #define BYTES_PER_PATIENCE	(INT64CONST(256) << 20)
 #define MAX_PATIENCE		6000
 
+/* The time limit of a batch of tiering, as a multiple of that of an ordinary step */
+#define TIERING_PATIENCE	4
+
 #define MAX_MESSAGE_BYTES	2000
 
 /* The sizes, in pages, at which a queue is vacuumed, and truncated if it is quiet or busy */
@@ -97,6 +100,14 @@ typedef struct MirrorPass
 	bool		has_more;		/* may tiering have another batch? */
 } MirrorPass;
 
+/* Is this a pass of a background worker, as opposed to a call of lake.refresh_mirrors()? */
+static bool
+is_worker(const MirrorPass *pass)
+{
+	return pass->visit != NULL;
+}
+
+/* Returns the time that lies this far ahead of now. */
 static TimestampTz
 time_after(int64 milliseconds)
 {
@@ -168,7 +179,7 @@ static void
 set_current(MirrorPass *pass, MirrorJob *job)
 {
 	pass->current = job;
-	if (pass->visit == NULL)
+	if (!is_worker(pass))
 		return;
 	pass->visit->culprit = job == NULL ? InvalidOid : job->mirror->target;
 	if (job != NULL)
@@ -198,7 +209,7 @@ refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 	RefreshResult result;
 	long		elapsed_ms;
 
-	if (pass->visit != NULL && !has_work(status))
+	if (is_worker(pass) && !has_work(status))
 		return;
 	progress_begin("refresh_mirrors", mirror->target);
 	progress_phase(status->state.stale != NIL ? "copying rows" : "applying changes");
@@ -234,7 +245,7 @@ refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 static void
 restore_lock_timeout(const MirrorPass *pass)
 {
-	if (pass->visit == NULL)
+	if (!is_worker(pass))
 		(void) set_config_option("lock_timeout", psprintf("%d", pass->lock_timeout_ms), PGC_USERSET,
 								 PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
 }
@@ -248,7 +259,7 @@ refresh_group(void *arg)
 {
 	MirrorPass *pass = arg;
 	bool		is_late = GetCurrentTimestamp() > pass->end;
-	List	   *mirrors = NIL;
+	List	   *mirrors = NIL;	/* for each member; NULL if it is skipped */
 	List	   *targets = NIL;
 	List	   *scanned = NIL;
 	Snapshot	snapshot;
@@ -268,7 +279,7 @@ refresh_group(void *arg)
 						   GetUserNameFromId(pass->owner, false)));
 		mirror = refresh_lock(pass->current->mirror->target);
 		mirrors = lappend(mirrors, mirror != NULL && mirror->owner == GetUserId() ? mirror : NULL);
-		if (pass->visit == NULL || has_work(pass->current->status))
+		if (!is_worker(pass) || has_work(pass->current->status))
 			targets = lappend_oid(targets, pass->current->mirror->target);
 		if (pass->current->mirror->has_key)
 			scanned = lappend_oid(scanned, pass->current->mirror->target);
@@ -283,6 +294,8 @@ refresh_group(void *arg)
 	}
 	UnregisterSnapshot(snapshot);
 	progress_phase("committing");
+
+	/* No single member is to blame if the commit fails (invariant 2). */
 	if (list_length(pass->group) > 1)
 		set_current(pass, NULL);
 }
@@ -342,7 +355,7 @@ evict_batch(void *arg)
 	restore_lock_timeout(pass);
 	LockRelationOid(mirror->target, AccessShareLock);
 	if (relation_owner(mirror->target) == GetUserId())
-		pass->has_more = eviction_step(mirror->target, pass->visit != NULL);
+		pass->has_more = eviction_step(mirror->target, is_worker(pass));
 }
 
 /* ---- passes ---- */
@@ -409,7 +422,7 @@ report(const MirrorPass *pass, const MirrorJob *job, int level, const char *mess
 {
 	const char *previous = job->status->trouble.message;
 
-	if (pass->visit == NULL || previous == NULL || strcmp(previous, message) != 0)
+	if (!is_worker(pass) || previous == NULL || strcmp(previous, message) != 0)
 		ereport(level, errmsg("could not fully refresh mirror \"%s\": %s", job->title, message));
 }
 
@@ -454,8 +467,9 @@ run_group(MirrorPass *pass, List *group)
 			return;
 
 		/*
-		 * Most lock conflicts are brief, and say nothing about the current
-		 * member.
+		 * Repeat the whole group once after a lock conflict.  Most are brief,
+		 * and say nothing about the current member.  Otherwise, try each
+		 * member alone if the culprit is unknown, or go on without it.
 		 */
 		if (may_repeat && maintenance_is_postponed(error))
 			may_repeat = false;
@@ -488,7 +502,7 @@ run_tiering(MirrorPass *pass, MirrorJob *job)
 	do
 	{
 		pass->has_more = false;
-		job->error = run_step(pass, job, 4, evict_batch, pass);
+		job->error = run_step(pass, job, TIERING_PATIENCE, evict_batch, pass);
 	} while (job->error == NULL && pass->has_more && GetCurrentTimestamp() < pass->tiering_end);
 	set_current(pass, NULL);
 	if (job->error != NULL)
@@ -502,7 +516,7 @@ finish_job(MirrorPass *pass, MirrorJob *job)
 	if (job->error != NULL || !job->is_refreshed)
 		return;
 	if (job->rejection != NULL)
-		report(pass, job, pass->visit == NULL ? NOTICE : WARNING, job->rejection);
+		report(pass, job, is_worker(pass) ? WARNING : NOTICE, job->rejection);
 	(void) run_step(pass, job, 1, vacuum_queue, job);
 }
 
@@ -514,7 +528,7 @@ static void
 run_jobs(MirrorPass *pass, const List *jobs)
 {
 	List	   *group = NIL;
-	bool		is_due = pass->visit == NULL;
+	bool		is_due = !is_worker(pass);
 	ListCell   *cell;
 
 	foreach_ptr(MirrorJob, job, jobs)
@@ -527,7 +541,7 @@ run_jobs(MirrorPass *pass, const List *jobs)
 		run_group(pass, group);
 	foreach_ptr(MirrorJob, job, jobs)
 	{
-		if (!job->is_transactional && (pass->visit == NULL || has_work(job->status)))
+		if (!job->is_transactional && (!is_worker(pass) || has_work(job->status)))
 			run_group(pass, list_make1(job));
 		finish_job(pass, job);
 	}
@@ -593,10 +607,14 @@ begin_pass(MirrorPass *pass, const List *mirrors)
 	maintenance_commit();
 	pass->context = CurrentMemoryContext;
 	pass->lock_timeout_ms = LockTimeout;
-	pass->end = !pass->is_limited ? DT_NOEND :
-		time_after((1 + copy_bytes / BYTES_PER_PATIENCE) * maintenance_step_limit());
-	pass->tiering_end = pass->visit == NULL ? pass->end :
-		time_after(Min(lake_mirror_interval_ms, maintenance_step_limit()));
+	if (pass->is_limited)
+		pass->end = time_after((1 + copy_bytes / BYTES_PER_PATIENCE) * maintenance_step_limit());
+	else
+		pass->end = DT_NOEND;
+	if (is_worker(pass))
+		pass->tiering_end = time_after(Min(lake_mirror_interval_ms, maintenance_step_limit()));
+	else
+		pass->tiering_end = pass->end;
 }
 
 /* list_sort comparator: orders MirrorJobs by their retry times. */
