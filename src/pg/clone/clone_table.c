@@ -202,6 +202,13 @@ clone_push_snapshot(List *relids)
 	PushActiveSnapshot(GetTransactionSnapshot());
 }
 
+/* Does the source come from clone_open_dropped(), and so have no foreign table? */
+static bool
+source_is_dropped(const CloneSource *source)
+{
+	return !OidIsValid(source->definition->relation->relid);
+}
+
 /* Are the version's rows known to fit the table's present definition? */
 static bool
 fits_definition(const CloneSource *source)
@@ -209,9 +216,10 @@ fits_definition(const CloneSource *source)
 	const LakeRelation *relation = source->definition->relation;
 	const LakeSnapshot *snapshot = source->version.snapshot;
 
+	/* A dated source without a past definition had the present one then. */
 	if (source->is_dated)
 		return source->past == NULL;
-	if (!OidIsValid(relation->relid) || relation->is_replica ||
+	if (source_is_dropped(source) || relation->is_replica ||
 		source->version.schema->id != relation->table->schema->id)
 		return false;
 	return snapshot == NULL || snapshot->id == inspect_current_id(relation->table) ||
@@ -271,6 +279,8 @@ select_definition(CloneSource *source, const LakeSelector *selector)
 	if (selector->kind != LAKE_SELECT_TIME || past_definitions_uuid(relation->relid) == NULL)
 		return;
 	past = past_definition_find(relation, past_definition_time(selector));
+
+	/* Without a script, the record only says that the definition differed. */
 	if (past != NULL && past->script == 0)
 		return;
 	if (source->version.snapshot != NULL)
@@ -301,8 +311,11 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 	source = (CloneSource) {definition, relation_resolve(relation, selector)};
 	replica_report_time(relation, source.version.snapshot, selector);
 	select_definition(&source, selector);
-	foreach_ptr(DefinedConstraint, check, fits_definition(&source) ? definition->constraints : NIL)
-		reject_obstacle(definition->name, row_type_obstacle(check));
+	if (fits_definition(&source))
+	{
+		foreach_ptr(DefinedConstraint, check, definition->constraints)
+			reject_obstacle(definition->name, row_type_obstacle(check));
+	}
 	return source;
 }
 
@@ -377,7 +390,7 @@ hold_source(const CloneSource *source, Oid clone, const LakeTable *table, int64 
 	const LakeSnapshot *snapshot = source->version.snapshot;
 	int64		snapshot_id = snapshot == NULL ? -1 : snapshot->id;
 	int64		size = snapshot == NULL ? 0 : snapshot->total_size;
-	bool		is_dropped = !OidIsValid(relation->relid);
+	bool		is_dropped = source_is_dropped(source);
 	bool		has_old_schema = source->version.schema->id != relation->table->schema->id;
 	Hold		hold = {
 		.holder_uuid = table->uuid,
@@ -674,14 +687,18 @@ clone_reset(const Definition *clone, const Definition *source, const LakeSchema 
 void
 clone_reserve_ids(Oid clone, Oid source)
 {
-	Hold	   *hold = getOwnedSequences(clone) ? hold_of(clone_open_head(clone)->table) : NULL;
+	Hold	   *hold;
 
+	if (getOwnedSequences(clone) == NIL)
+		return;
+	hold = hold_of(clone_open_head(clone)->table);
 	if (hold == NULL)
 		return;
 	hold->id_ranges = id_ranges_reserve(definition_read_lake(clone_open_head(source)), clone);
 	hold_update(hold);
 }
 
+/* Implements lake.clone_table(): clones the selected version of a table, and returns the clone. */
 Datum
 lakefdw_clone_table(PG_FUNCTION_ARGS)
 {

@@ -171,7 +171,10 @@ is_cloned_field(const RowMerge *merge, const LakeField *field)
 		lake_schema_find_id(merge->cloned_schema, field->id) != NULL;
 }
 
-/* Returns the field of one side's schema that corresponds to one of the other side, or NULL. */
+/*
+ * Returns the field of one side's schema that corresponds to one of the other side, or NULL.  Cloned
+ * fields are paired by id, and all others by name.
+ */
 static const LakeField *
 paired_field(const RowMerge *merge, const LakeSchema *schema, const LakeField *field)
 {
@@ -205,38 +208,53 @@ has_had_field(const LakeTable *table, const LakeField *field)
 	return false;
 }
 
+/*
+ * Refuses the merge unless a field of the clone was cloned, is new to the source, or corresponds to
+ * the source's field of the same name.
+ */
+static void
+check_field(const RowMerge *merge, const LakeSchema *base, const LakeField *own)
+{
+	const LakeTable *source = merge->source->table;
+	const LakeField *other = lake_schema_find_name(source->schema, own->name);
+	const char *name = name_from_lake(own->name);
+	const char *hint = "Make the changes again in a new clone.";
+	bool		is_old = lake_schema_find_id(base, own->id) != NULL ||
+		(other != NULL && is_in_base(merge, other));
+
+	if (is_cloned_field(merge, own))
+		return;
+	if (other == NULL)
+	{
+		if (is_old || has_had_field(source, own))
+			merge_refuse(merge->clone, psprintf("The source has dropped column \"%s\".", name),
+						 "Drop it in the clone too.");
+		return;
+	}
+
+	/*
+	 * A field of the base must have kept its ids.  A newer one must not have
+	 * taken the place of a field of the base.
+	 */
+	if (!is_same_field(own, other, is_old) ||
+		(!is_old && table_replaced_field(lake_current_arena(), source, base, other->id) != NULL))
+		merge_refuse(merge->clone,
+					 psprintf("Column \"%s\" has been replaced or converted.", name), hint);
+	if (!is_old && strcmp(fill_text(merge->clone, merge->base_id, own),
+						  fill_text(merge->source, merge->base_id, other)) != 0)
+		merge_refuse(merge->clone,
+					 psprintf("Both sides have added column \"%s\", with different defaults.",
+							  name), hint);
+}
+
 void
 merge_rows_check_fields(const RowMerge *merge)
 {
 	const LakeSchema *base = base_schema(merge);
 	const LakeSchema *schema = merge->clone->table->schema;
-	const char *hint = "Make the changes again in a new clone.";
 
-	for (const LakeField *own = schema->fields; own < schema->fields + schema->field_count; own++)
-	{
-		const LakeField *other = lake_schema_find_name(merge->source->table->schema, own->name);
-		const char *name = name_from_lake(own->name);
-		bool		is_old = lake_schema_find_id(base, own->id) != NULL ||
-			(other != NULL && is_in_base(merge, other));
-
-		if (is_cloned_field(merge, own))
-			continue;
-		if (other == NULL && (is_old || has_had_field(merge->source->table, own)))
-			merge_refuse(merge->clone, psprintf("The source has dropped column \"%s\".", name),
-						 "Drop it in the clone too.");
-		if (other == NULL)
-			continue;
-		if (!is_same_field(own, other, is_old) ||
-			(!is_old && table_replaced_field(lake_current_arena(), merge->source->table, base,
-											 other->id) != NULL))
-			merge_refuse(merge->clone,
-						 psprintf("Column \"%s\" has been replaced or converted.", name), hint);
-		if (!is_old && strcmp(fill_text(merge->clone, merge->base_id, own),
-							  fill_text(merge->source, merge->base_id, other)) != 0)
-			merge_refuse(merge->clone,
-						 psprintf("Both sides have added column \"%s\", with different defaults.",
-								  name), hint);
-	}
+	for (int i = 0; i < schema->field_count; i++)
+		check_field(merge, base, &schema->fields[i]);
 }
 
 /*
