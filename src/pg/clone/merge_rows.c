@@ -172,8 +172,8 @@ is_cloned_field(const RowMerge *merge, const LakeField *field)
 }
 
 /*
- * Returns the field of one side's schema that corresponds to one of the other side, or NULL.  Cloned
- * fields are paired by id, and all others by name.
+ * Returns the field of one side's schema that corresponds to one of the other side, or NULL.
+ * Cloned fields are paired by id, and all others by name.
  */
 static const LakeField *
 paired_field(const RowMerge *merge, const LakeSchema *schema, const LakeField *field)

@@ -661,7 +661,7 @@ merge_find_conflicts(Oid relid)
 	bool		is_merged = hold != NULL && hold->is_merged;
 
 	/*
-	 * The state before a merge cannot be merged again, but can be examined.  A
+	 * The state before a merge cannot be merged again, but can be examined. A
 	 * table without a hold is accepted only in a cloned schema.
 	 */
 	if ((!is_merged && merge_obstacle(relid) != NULL) ||

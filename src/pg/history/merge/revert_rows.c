@@ -202,8 +202,8 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 
 	/*
 	 * A row id can miss some, since a row that was deleted and inserted again
-	 * has another one.  It is enough that each skipped row has an old version,
-	 * or that each remaining old version replaces a row.
+	 * has another one.  It is enough that each skipped row has an old
+	 * version, or that each remaining old version replaces a row.
 	 */
 	paired = row_set_semijoin(key, skipped, withheld);
 	if (paired->count == skipped->count)
@@ -237,7 +237,8 @@ find_versions(const Reverter *reverter, RowConflicts *conflicts)
 	const RowChange *change = reverter->change;
 	RowSet	   *gained = row_set_create(change->source);
 
-	row_set_add_difference(NULL, gained, after_oldest_run(reverter), change->relation->snapshot, NULL);
+	row_set_add_difference(NULL, gained, after_oldest_run(reverter), change->relation->snapshot,
+						   NULL);
 	row_set_move(gained, change->removals, NULL);
 	row_set_add(conflicts->current, row_set_semijoin(conflicts->key, gained, conflicts->base));
 	conflicts->incoming = row_set_semijoin(conflicts->key, change->additions, conflicts->base);

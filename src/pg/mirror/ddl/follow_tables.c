@@ -229,7 +229,8 @@ follow_privileges(Mirror *mirror, CommandId start)
 
 	/*
 	 * Pass on the new owner, but only if both tables had the same one.  A
-	 * foreign table that already had another must not be taken from that role.
+	 * foreign table that already had another must not be taken from that
+	 * role.
 	 */
 	if (mirror->owner == before->relowner && mirror->owner != after->relowner)
 	{

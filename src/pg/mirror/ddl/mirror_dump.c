@@ -563,8 +563,9 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 	mirror_state_replace(mirror->target, NULL, &state);
 
 	/*
-	 * The dump does not say which rows were stale, so all are.  The claim then
-	 * accepts a source that lacks rows, which MIRROR_NO_ROWS must not cause.
+	 * The dump does not say which rows were stale, so all are.  The claim
+	 * then accepts a source that lacks rows, which MIRROR_NO_ROWS must not
+	 * cause.
 	 */
 	if (has_stale_rows(stale))
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);

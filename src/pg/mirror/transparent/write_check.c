@@ -528,8 +528,8 @@ check_unmatched_rows(Query *merge, Surroundings around)
 
 		/*
 		 * Leaving out the join does not make the check partial.  The action's
-		 * condition refers only to the target, and a cold row that has a match
-		 * makes the statement fail anyway.
+		 * condition refers only to the target, and a cold row that has a
+		 * match makes the statement fail anyway.
 		 */
 		keep_only_table(&check);
 		finish_check(merge, &check);
