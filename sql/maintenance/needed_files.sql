@@ -766,7 +766,8 @@ UPDATE lake_private.snapshot_holds SET kept_until = '-infinity' WHERE holder_uui
 CALL clean();
 SELECT count(*) FROM files_in(:'source');
 
--- A dropped table's files go, although its name has passed to a table in another warehouse.
+-- If a dropped table's name has passed to one in another warehouse, its files go only once its
+-- server can read that one, and so tell them apart.
 \! mkdir -m 777 "$LAKE_WORK/needed_elsewhere"
 \set elsewhere :work '/needed_elsewhere'
 CREATE SERVER needed_elsewhere FOREIGN DATA WRAPPER lakefdw
@@ -777,7 +778,29 @@ CREATE TABLE successor USING iceberg WITH (server = needed_elsewhere) AS TABLE m
 DROP TABLE migrated;
 ALTER TABLE successor RENAME TO migrated;
 CALL clean();
+SELECT count(*) > 0 FROM files_in(:'former');
+ALTER SERVER needed_files OPTIONS (allowed_locations :'elsewhere');
+CALL clean();
 SELECT count(*), (TABLE migrated) FROM files_in(:'former');
+ALTER SERVER needed_files OPTIONS (DROP allowed_locations);
+
+-- Queued files stay if their own table has moved to that warehouse, and needs them again.
+ALTER SERVER needed_elsewhere OPTIONS (allowed_locations :'work');
+CALL busy_table('relocated');
+SELECT metadata_location AS earlier FROM lake.iceberg_tables WHERE table_name = 'relocated' \gset
+TRUNCATE relocated;
+SELECT FROM lake.expire_snapshots('relocated', now());
+UPDATE lake.iceberg_tables SET metadata_location = :'earlier' WHERE table_name = 'relocated';
+ALTER FOREIGN TABLE relocated OPTIONS (DROP managed);
+DROP FOREIGN TABLE relocated;
+IMPORT FOREIGN SCHEMA needed_files LIMIT TO (relocated) FROM SERVER needed_elsewhere
+  INTO needed_files;
+SELECT FROM lake.set_properties('relocated',
+  jsonb_build_object('write.metadata.path', :'elsewhere' || '/relocated'));
+CALL clean();
+TABLE relocated;
+DELETE FROM lake_private.queued_deletions WHERE table_name = 'relocated';
+\! rm -r "$LAKE_WORK"/needed_files/*/relocated*
 DROP SERVER needed_elsewhere CASCADE;
 
 -- A dropped table takes its orphans along, but neither the files of others nor a table below it.

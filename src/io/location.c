@@ -564,11 +564,12 @@ add_object_candidates(LakeArena *arena, const LakePathRules *rules,
 	add_candidate(rules, candidates, location_normalize(arena, location));
 }
 
-/* Like path_rules_check(), but finds no candidates for a location that is not allowed. */
-static void
-find_candidates(LakeArena *arena, const LakePathRules *rules, const char *location,
-				const char *mapped, PathCandidates *candidates)
+void
+path_rules_check(LakeArena *arena, const LakePathRules *rules,
+				 const char *location, const char *mapped,
+				 PathCandidates *candidates)
 {
+	char		allowed[PATH_MAX];
 	LocationParts original;
 	LocationParts parts;
 
@@ -584,25 +585,6 @@ find_candidates(LakeArena *arena, const LakePathRules *rules, const char *locati
 							 original.scheme != NULL, candidates);
 	else if (parts.authority_len > 0)
 		add_object_candidates(arena, rules, mapped, parts.path, candidates);
-}
-
-bool
-path_rules_cover(LakeArena *arena, const LakePathRules *rules, const char *location)
-{
-	PathCandidates candidates;
-
-	find_candidates(arena, rules, location, path_rules_map(arena, rules, location), &candidates);
-	return candidates.count > 0;
-}
-
-void
-path_rules_check(LakeArena *arena, const LakePathRules *rules,
-				 const char *location, const char *mapped,
-				 PathCandidates *candidates)
-{
-	char		allowed[PATH_MAX];
-
-	find_candidates(arena, rules, location, mapped, candidates);
 	if (candidates->count == 0)
 		lake_throw_hint(LAKE_ERROR_DENIED,
 						rules->hint != NULL ? rules->hint :

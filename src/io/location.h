@@ -124,12 +124,6 @@ extern void path_rules_check(LakeArena *arena, const LakePathRules *rules,
 							 const char *location, const char *mapped,
 							 PathCandidates *candidates);
 
-/*
- * Does a location map to a path within the allowed prefixes?  Allocates in arena, and throws the
- * errors of path_rules_check() other than DENIED.
- */
-extern bool path_rules_cover(LakeArena *arena, const LakePathRules *rules, const char *location);
-
 /* Is any allowed prefix in the local file system? */
 extern bool path_rules_have_local(const LakePathRules *rules);
 

@@ -41,15 +41,6 @@ load_version(const CleanupTable *queued, Candidate *candidate)
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(candidate->options),
 								  NULL, &handle))
 		return false;
-
-	/*
-	 * Servers with different warehouses share the hosted catalog, so the name of a dropped table
-	 * can have passed to one that this server cannot read.  search_hosted() still finds any entry
-	 * in the queued directories.
-	 */
-	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION) &&
-		!path_rules_cover(lake_current_arena(), catalog->store->rules, handle.location))
-		return false;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, queued_uuid) == 0)
 		candidate->version = version;
