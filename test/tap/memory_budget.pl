@@ -134,6 +134,21 @@ foreach my $name (sort keys %hidden_widths)
 		2000, "$name wide rows get small row groups");
 }
 
+# An element of these arrays takes less than a bit in the file.
+my %long_arrays = (uniform => [ 1500, '128000000' ], skewed => [ 100000, '8000000' ]);
+foreach my $name (sort keys %long_arrays)
+{
+	my ($rows, $group_size) = @{ $long_arrays{$name} };
+
+	$node->safe_psql('postgres', "CREATE TABLE ${name}_arrays (counts bigint[]) USING iceberg
+			WITH (server = hosted, \"write.parquet.row-group-size-bytes\" = $group_size);
+		INSERT INTO ${name}_arrays SELECT CASE WHEN g <= 1500 THEN array_fill(0, '{10000}') END
+		FROM generate_series(1, $rows) g");
+	is($node->safe_psql('postgres', "SET lakefdw.max_file_memory = '100MB';
+		SELECT sum(cardinality(counts)) FROM ${name}_arrays"),
+		15000000, "$name long arrays are read in small batches");
+}
+
 # The scan needs only one of these values of 16 MiB, but a sample keeps many.
 copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");
 $node->safe_psql('postgres', "CREATE FOREIGN TABLE long_values (s bytea) SERVER lake

@@ -110,6 +110,9 @@ typedef struct ParquetFile ParquetFile;
 /* list elements per leaf in one read, counting NULLs and empty lists */
 #define PARQUET_MAX_BATCH_LEVELS	((uint32_t) 1 << 27)
 
+/* What a list element adds to the width of a row.  In the file, it can take less than a bit. */
+#define PARQUET_ELEMENT_BYTES		8
+
 /*
  * Row group or page statistics for a leaf that is not inside a list or map.
  * Unreliable bounds are omitted, for example if their sort order is undefined

@@ -49,7 +49,7 @@ struct ParquetReader
 	size_t		leaf_count;		/* of all columns */
 	LakeArena  *prefetch;		/* the row group's read batches, or NULL */
 	uint64_t	group_bytes;	/* size of the columns' current chunks */
-	double		plain_bytes;	/* the same uncompressed */
+	double		plain_bytes;	/* estimate of the same when decoded */
 	bool		starts_small;
 	ParquetReaderCounters counters;
 };
@@ -114,6 +114,16 @@ parquet_reader_end(ParquetReader *reader)
 		lake_arena_reset(reader->prefetch);
 }
 
+/* Estimates the decoded bytes of a leaf's chunk.  Only lists have more values than rows. */
+static double
+decoded_size(const ParquetRowGroup *group, int leaf)
+{
+	const ParquetChunk *chunk = &group->chunks[leaf];
+	double		elements = (double) chunk->value_count - (double) group->rows;
+
+	return (double) chunk->plain_size + elements * PARQUET_ELEMENT_BYTES;
+}
+
 void
 parquet_reader_begin(ParquetReader *reader, int row_group)
 {
@@ -140,13 +150,13 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 	for (int i = 0; i < reader->column_count; i++)
 	{
 		Column	   *column = &reader->columns[i];
-		const ParquetChunk *chunks = reader->file->row_groups[row_group].chunks;
+		const ParquetRowGroup *group = &reader->file->row_groups[row_group];
 
 		for (int k = 0; k < column->node->leaf_count; k++)
 		{
 			leaf_begin(&column->leaves[k], row_group, &wanted);
 			reader->group_bytes += column->leaves[k].stream.end - column->leaves[k].start;
-			reader->plain_bytes += (double) chunks[column->node->first_leaf + k].plain_size;
+			reader->plain_bytes += decoded_size(group, column->node->first_leaf + k);
 		}
 		column->position = 0;
 		column->needs_prefetch = reader->prefetch != NULL;

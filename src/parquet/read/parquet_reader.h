@@ -60,8 +60,8 @@ extern void parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 extern void parquet_reader_end(ParquetReader *reader);
 
 /*
- * Returns the average uncompressed bytes of a row of the current row group, in the reader's
- * columns.  This is what the footer claims, and can be any number.
+ * Estimates the average decoded bytes of a row of the current row group, in the reader's
+ * columns.  This follows from what the footer claims, and can be any number.
  */
 extern double parquet_reader_row_width(const ParquetReader *reader);
 

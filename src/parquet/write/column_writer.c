@@ -533,6 +533,7 @@ leaf_writer_add_levels(LeafWriter *leaf, const uint16_t *reps,
 		if (leaf->max_rep > 0)
 			memcpy(leaf->reps + leaf->page_levels, reps,
 				   next.levels * sizeof *reps);
+		leaf->chunk_value_bytes += (uint64_t) (next.levels - next.rows) * PARQUET_ELEMENT_BYTES;
 		leaf->page_levels += next.levels;
 		leaf->page_rows += next.rows;
 		check_page_and_dictionary(leaf);

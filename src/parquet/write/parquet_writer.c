@@ -29,7 +29,7 @@
 /* rows added to all columns between checks of the row group's size */
 #define SLICE_ROWS		1024
 
-/* A slice is wide if the byte arrays of its average row are longer than this. */
+/* A slice is wide if the byte arrays and lists of its average row are longer than this. */
 #define WIDE_ROW_BYTES	8192
 
 struct ParquetWriter
@@ -47,7 +47,7 @@ struct ParquetWriter
 	ParquetLeafTotals *leaf_totals;
 	int64_t		group_rows;
 	uint64_t	group_size;		/* estimated compressed size, in bytes */
-	uint64_t	wide_bytes;		/* length of the byte arrays in wide slices */
+	uint64_t	wide_bytes;		/* of byte arrays and lists in wide slices */
 	/* row groups already written */
 	int64_t		rows;
 	LAKE_ARRAY(GroupRecord) groups;
@@ -245,7 +245,7 @@ measure_group(const ParquetWriter *writer)
 	return size;
 }
 
-/* Returns the total length of the byte arrays in the row group, before any encoding. */
+/* Returns the total length of the byte arrays and lists in the row group, before any encoding. */
 static uint64_t
 measure_values(const ParquetWriter *writer)
 {

@@ -90,7 +90,7 @@ typedef struct LeafWriter
 	uint64_t	last_check;		/* chunk_values at the previous check */
 	uint32_t	last_entries;	/* dict.count at the previous check */
 	uint64_t	chunk_values;
-	uint64_t	chunk_value_bytes;	/* total length of its byte arrays */
+	uint64_t	chunk_value_bytes;	/* of its byte arrays and list elements */
 	uint64_t	chunk_levels;
 	uint64_t	chunk_nulls;	/* NULLs in finished pages */
 	int64_t		chunk_rows;		/* rows in finished pages */
