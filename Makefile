@@ -29,8 +29,8 @@ export USER_LDFLAGS := $(or $(USER_LDFLAGS),$(LDFLAGS))
 unexport CFLAGS CPPFLAGS LDFLAGS
 
 include src/parts.mk
-ifneq ($(filter-out $(PARTS),$(WITHOUT)),)
-$(error WITHOUT has the unknown part "$(filter-out $(PARTS),$(WITHOUT))"; the parts are: $(PARTS))
+ifneq ($(filter-out $(OPTIONAL_PARTS),$(WITHOUT)),)
+$(error WITHOUT has the unknown part "$(filter-out $(OPTIONAL_PARTS),$(WITHOUT))"; the parts are: $(OPTIONAL_PARTS))
 endif
 
 # The library has either the sources of a part, or the one file that stands in for it.
@@ -40,7 +40,7 @@ ALL_SOURCES := $(sort $(shell find src -name '*.c'))
 OMITTED_MODULES = $(foreach part,$(WITHOUT),$(PART_$(part)))
 OMITTED_SOURCES := $(filter-out $(call source_patterns,$(KEPT_MODULES)), \
 	$(filter $(call source_patterns,$(OMITTED_MODULES)),$(ALL_SOURCES)))
-UNUSED_STAND_INS = $(call stand_ins,$(filter-out $(WITHOUT),$(PARTS)))
+UNUSED_STAND_INS = $(call stand_ins,$(filter-out $(WITHOUT),$(OPTIONAL_PARTS)))
 SOURCES := $(filter-out $(OMITTED_SOURCES) $(UNUSED_STAND_INS),$(ALL_SOURCES))
 
 COMMON_CFLAGS = $(if $(filter 1,$(WERROR)),-Werror) -MMD -MP

@@ -3,7 +3,7 @@
 # PART_name lists the modules that only this part uses.  A name that ends with a slash is a
 # folder, and KEPT_MODULES has the exceptions.  test/lint/layers.py reads this file too.
 
-PARTS = vector hudi rest
+OPTIONAL_PARTS = vector hudi rest
 
 PART_vector = pg/vector/ kernel/ pg/datum/jsonb_elements
 PART_hudi = hudi/ catalogs/hudi_catalog pg/catalog/hudi_entry avro/avro_json

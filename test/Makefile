@@ -66,7 +66,7 @@ check-assertions: assertion-deps
 	@VERSIONS=assertions test/support/versions.sh $(SUITES)
 
 # The library without any optional part
-check-small: export WITHOUT = $(PARTS)
+check-small: export WITHOUT = $(OPTIONAL_PARTS)
 check-small: test-deps
 	@test/support/run_tests.sh regress isolation
 	@TESTS=missing_parts test/support/run_tests.sh tap

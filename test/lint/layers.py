@@ -196,7 +196,7 @@ def check_formats(sources, edges):
 def part_of(module):
     """Returns the optional part with which a build leaves out the module, or None."""
     if module not in PARTS_MK["KEPT_MODULES"]:
-        for part in PARTS_MK["PARTS"]:
+        for part in PARTS_MK["OPTIONAL_PARTS"]:
             for name in PARTS_MK["PART_" + part]:
                 if module == name or (name.endswith("/") and module.startswith(name)):
                     return part
