@@ -82,7 +82,7 @@ pass_rows(IdSearch *search, SequencePosition limit)
 }
 
 /*
- * Computes the goal anew from the ids up to a limit.  Both the session's branch and main are
+ * Recomputes the goal from the ids up to a limit.  Both the session's branch and main are
  * searched, since a revert changes the former and a rollback the latter.
  */
 static void
