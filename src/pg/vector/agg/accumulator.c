@@ -197,6 +197,13 @@ combine_moments(AggregateKind kind, void *state, const AnyState *part, MemoryCon
 	memcpy(state, ARR_DATA_PTR(DatumGetArrayTypeP(sum)), size);
 }
 
+/* Do the bytes of a state need a varlena after them, to be a partial state? */
+static bool
+needs_varlena(AggregateKind kind, const AnyState *state)
+{
+	return has_exact_moments(kind) ? state->exact.host != 0 : methods[kind].has_varlena;
+}
+
 static void
 add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext context)
 {
@@ -207,7 +214,7 @@ add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext
 
 	memcpy(&part, data, methods[kind].size);
 	data += methods[kind].size;
-	if (methods[kind].has_varlena)
+	if (needs_varlena(kind, &part))
 	{
 		uint32		header;
 
@@ -216,7 +223,9 @@ add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext
 		if (!has_exact_moments(kind))
 			part.simple.value = packed_from_datum(datum);
 	}
-	if (has_exact_moments(kind))
+	if (has_exact_moments(kind) && datum == 0)
+		exact_moments_add_subtotals((ExactMoments *) state, &part.exact, context);
+	else if (has_exact_moments(kind))
 		exact_moments_add((ExactMoments *) state, datum, context);
 	else if (kind == AGGREGATE_WIDE_SUM)
 		((WideSum *) state)->sum += part.wide.sum;
@@ -356,13 +365,13 @@ make_partial_state(const Finisher *finisher, void *state)
 	if (kind == AGGREGATE_INTEGER_SUM)
 		copy.simple.value = integer_sum(finisher, state);
 	else if (has_exact_moments(kind))
-		datum = exact_moments_serialize(state);
+		datum = needs_varlena(kind, &copy) ? exact_moments_serialize(state) : 0;
 	else if (methods[kind].has_varlena)
 		datum = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
 									  exact_sum_total(state, finisher->context));
 	partial = memcpy((char *) palloc(size) + VARHDRSZ, &copy, methods[kind].size);
 	partial -= VARHDRSZ;
-	if (methods[kind].has_varlena)
+	if (needs_varlena(kind, &copy))
 	{
 		const struct varlena *value = PG_DETOAST_DATUM(datum);
 

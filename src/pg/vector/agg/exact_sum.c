@@ -162,6 +162,25 @@ serialize_subtotals(const ExactMoments *state)
 }
 
 void
+exact_moments_add_subtotals(ExactMoments *state, const ExactMoments *other, MemoryContext context)
+{
+	LakeInt128	squares = state->squares + other->squares;
+
+	Assert(other->host == 0);
+	if (state->count == 0)
+		state->scale = other->scale;
+
+	/* The limit is the kernel's, which leaves room for another addition. */
+	if (state->scale == other->scale && squares >> 126 == 0)
+	{
+		state->sum += other->sum;
+		state->squares = squares;
+	}
+	else
+		exact_moments_add(state, serialize_subtotals(other), context);
+}
+
+void
 exact_moments_add_value(ExactMoments *state, Word value, MemoryContext context)
 {
 	state->host = (Word) transition_call(numeric_accum, (Datum) state->host,

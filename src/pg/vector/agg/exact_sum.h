@@ -29,6 +29,10 @@ extern Word exact_sum_total(AggregateState *state, MemoryContext context);
 /* Adds a result of exact_moments_serialize() to a state, without counting its rows. */
 extern void exact_moments_add(ExactMoments *state, Datum serialized, MemoryContext context);
 
+/* Likewise adds another state, of which the host has no part. */
+extern void exact_moments_add_subtotals(ExactMoments *state, const ExactMoments *other,
+										MemoryContext context);
+
 /* Likewise adds one numeric word, at which a kernel has stopped. */
 extern void exact_moments_add_value(ExactMoments *state, Word value, MemoryContext context);
 
