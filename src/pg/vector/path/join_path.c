@@ -321,7 +321,7 @@ tracks_build_rows(const JoinChoice *join)
  * all of its input first, so this is not done in a query that may stop early.
  *
  * The estimate of the filter can be far off.  So the unfiltered probe rows, which would then all
- * pass through temporary files, must not be too many either.
+ * pass through temporary files, must not be too many either.  Of a join, that is never known.
  */
 static bool
 has_few_probes(const JoinChoice *join, const Path *probe, double pairs)
@@ -330,13 +330,38 @@ has_few_probes(const JoinChoice *join, const Path *probe, double pairs)
 	bool		may_stop_early = join->root->tuple_fraction > 0 && !query->hasAggs &&
 		query->groupClause == NIL && query->sortClause == NIL;
 
-	return !may_stop_early && join->probe->rows <= join->build->rows * MAX_PROBES_PER_BUILD_ROW &&
+	if (may_stop_early || IS_JOIN_REL(join->probe))
+		return false;
+	return join->probe->rows <= join->build->rows * MAX_PROBES_PER_BUILD_ROW &&
 		count_lookups(join, probe, pairs) < probe->rows && pairs < join->build->rows;
+}
+
+/* Returns the cost of looking up probe rows, and of testing the pairs that they find. */
+static Cost
+probe_cost(const JoinChoice *join, const Path *build, double lookups, double pairs, Size memory)
+{
+	List	   *quals = list_concat_copy(join->join_quals, join->other_quals);
+	Cost		per_lookup = lookup_cost(join, build);
+	Cost		cost = lookups * per_lookup + pairs * PAIR_COST * cpu_operator_cost +
+		vector_path_expr_cost(join->root, quals, pairs);
+
+	/*
+	 * Without keys to partition by, each part of the table needs all probe
+	 * rows.
+	 */
+	if (join->hash_clauses == NIL)
+		cost += floor(table_bytes(join, build) / memory) * lookups *
+			(per_lookup + cpu_operator_cost);
+	return cost;
 }
 
 /*
  * Creates a path.  If the build side is partial, the processes exchange its rows.  Each
  * then builds the whole table, or else they exchange the probe side too and divide the join.
+ *
+ * A cost is discounted once for each vector node above it.  That alone would favor the join
+ * orders that have their most expensive step at the bottom.  So each input also gets the
+ * discount of the other input's joins, and the join's own work gets both.
  */
 static Path *
 create_join_path(const JoinChoice *join, Path *probe, Path *build)
@@ -349,26 +374,23 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 		Min(probe->rows / Max(join->probe->rows, 1), 1) : 1;
 	double		pairs = count_pairs(join) * share;
 	double		lookups = count_lookups(join, probe, pairs);
-	List	   *quals = list_concat_copy(join->join_quals, join->other_quals);
-	Cost		startup = vector_path_input_cost(build) +
-		build_cost(join, build) * (is_divided ? share : 1);
-	Cost		total = startup + vector_path_input_cost(probe) + lookups * lookup_cost(join,
-																						build) +
-	pairs * PAIR_COST * cpu_operator_cost + vector_path_expr_cost(join->root, quals, pairs);
+	double		probe_discount = vector_rel_discount(join->root, join->probe);
+	double		build_discount = vector_rel_discount(join->root, join->build);
+	double		own_discount = probe_discount * build_discount;
+	Cost		startup = vector_path_input_cost(build) * probe_discount +
+		build_cost(join, build) * (is_divided ? share : 1) * own_discount;
+	Cost		total = startup + vector_path_input_cost(probe) * build_discount +
+		probe_cost(join, build, lookups, pairs, memory) * own_discount;
 	CustomPath *path;
 
 	startup = Min(startup + probe->startup_cost, total);
-
-	/*
-	 * Without keys to partition by, each part of the table needs all probe
-	 * rows.
-	 */
-	if (join->hash_clauses == NIL)
-		total += floor(table_bytes(join, build) / memory) * lookups *
-			(lookup_cost(join, build) + cpu_operator_cost);
 	if (spills || is_divided)
-		startup = total = total + vector_path_spill_cost(probe, lookups) +
-			(is_divided ? 0 : vector_path_spill_cost(build, join->build->rows));
+	{
+		total += vector_path_spill_cost(probe, lookups) * own_discount;
+		if (!is_divided)
+			total += vector_path_spill_cost(build, join->build->rows) * own_discount;
+		startup = total;
+	}
 	path = vector_path_create(join->joinrel, join->joinrel->reltarget, &join_methods,
 							  list_make2(probe, build), clamp_row_est(join->joinrel->rows * share),
 							  startup, total);

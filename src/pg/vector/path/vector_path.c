@@ -52,6 +52,12 @@
  */
 #define GATHER_ROW_FRACTION 0.25
 
+/*
+ * A new worker has empty caches and no memory of its own, so it takes over half a millisecond to
+ * start a node and open the table that comes with it.  This is a multiple of parallel_setup_cost.
+ */
+#define WORKER_NODE_START_FACTOR 0.2
+
 /* Partitioning a row and reading it back, apart from I/O; a multiple of cpu_operator_cost */
 #define SPILL_ROW_COST 1.5
 
@@ -263,6 +269,17 @@ vector_path_input_cost(const Path *path)
 	return path->total_cost - batch_saving(path);
 }
 
+double
+vector_rel_discount(const PlannerInfo *root, const RelOptInfo *rel)
+{
+	int			tables = 0;
+
+	/* From PostgreSQL 16 on, outer joins have relids too. */
+	for (int i = -1; (i = bms_next_member(rel->relids, i)) >= 0;)
+		tables += root->simple_rel_array[i] != NULL;
+	return pow(1 - UNDERESTIMATE_RISK, tables - 1);
+}
+
 Path *
 vector_path_input(const RelOptInfo *rel)
 {
@@ -327,6 +344,7 @@ vector_path_create(RelOptInfo *rel, PathTarget *target, const CustomPathMethods 
 {
 	CustomPath *result = makeNode(CustomPath);
 	Path	   *path = &result->path;
+	Cost		start_cost = NODE_START_COST + target->cost.startup;
 	ListCell   *cell;
 
 	path->pathtype = T_CustomScan;
@@ -335,8 +353,10 @@ vector_path_create(RelOptInfo *rel, PathTarget *target, const CustomPathMethods 
 	path->parallel_safe = rel->consider_parallel;
 	path->parallel_workers = ((Path *) linitial(inputs))->parallel_workers;
 	path->rows = rows;
-	path->startup_cost = startup + NODE_START_COST + target->cost.startup;
-	path->total_cost = Max(total, startup) + NODE_START_COST + target->cost.startup +
+	if (path->parallel_workers > 0)
+		start_cost += WORKER_NODE_START_FACTOR * parallel_setup_cost;
+	path->startup_cost = startup + start_cost;
+	path->total_cost = Max(total, startup) + start_cost +
 		rows * (cpu_tuple_cost + target->cost.per_tuple) *
 		(path->parallel_workers > 0 ? BATCH_FRACTION : 1);
 	foreach(cell, inputs)

@@ -74,6 +74,12 @@ extern bool vector_path_subplans_are_stable(const PlannerInfo *root);
 /* Returns the total cost of a path when a vector node reads it. */
 extern Cost vector_path_input_cost(const Path *path);
 
+/*
+ * Returns the factor by which the joins within a relation have lowered its cost, if they are all
+ * vector nodes: vector_path_input_cost() grants each a small discount against row-wise rivals.
+ */
+extern double vector_rel_discount(const PlannerInfo *root, const RelOptInfo *rel);
+
 /* Returns the cost of evaluating expressions or RestrictInfos on rows in batches. */
 extern Cost vector_path_expr_cost(PlannerInfo *root, List *exprs, double rows);
 
