@@ -77,9 +77,9 @@ codec_chunk(size_t left)
 }
 
 /*
- * The Snappy and LZ4 libraries decode a block in one call.  Blocks beyond
- * CODEC_SINGLE_CALL_MAX therefore go to slower decoders of our own, which check
- * for interrupts.  Both formats are a sequence of the two operations below.
+ * The state of our own decoders, which unlike the libraries check for
+ * interrupts.  They take all Snappy blocks, and the LZ4 blocks beyond
+ * CODEC_SINGLE_CALL_MAX.  Both formats are a sequence of the two operations below.
  */
 typedef struct BlockDecoder
 {

@@ -8,6 +8,7 @@
 #include "base/bits.h"
 #include "codec/codec_int.h"
 #include "codec/snappy.h"
+#include "codec/snappy_decoder.h"
 
 /*
  * Upper bound on the compression ratio: at best, a 3-byte copy element yields
@@ -17,57 +18,12 @@
 
 #define AVRO_CRC_SIZE	4
 
-/* The low two bits of an element's tag; see format_description.txt of Snappy */
-enum
-{
-	TAG_LITERAL, TAG_COPY_1, TAG_COPY_2, TAG_COPY_4
-};
-
-/* From this value on, a literal's tag tells how many bytes hold its length. */
-#define LONG_LITERAL	60
-
-static bool
-decode_element(BlockDecoder *block, size_t tag)
-{
-	size_t		len = tag >> 2;
-	size_t		distance;
-
-	switch (tag & 3)
-	{
-		case TAG_LITERAL:
-			return (len < LONG_LITERAL ||
-					codec_block_integer(block, len - LONG_LITERAL + 1, &len)) &&
-				codec_block_literal(block, len + 1);
-		case TAG_COPY_1:
-			return codec_block_integer(block, 1, &distance) &&
-				codec_block_match(block, (tag >> 5) << 8 | distance, (len & 7) + 4);
-		default:
-			return codec_block_integer(block, (tag & 3) == TAG_COPY_2 ? 2 : 4, &distance) &&
-				codec_block_match(block, distance, len + 1);
-	}
-}
-
-/* The caller has checked the varint of the uncompressed size, which comes first. */
-static bool
-decode_large_block(BlockDecoder *block)
-{
-	size_t		tag;
-
-	while (*block->src++ >= 0x80)
-		continue;
-	while (codec_block_integer(block, 1, &tag))
-	{
-		if (!decode_element(block, tag))
-			return false;
-	}
-	return block->produced == block->dst_size;
-}
-
 bool
 codec_snappy_decompress(CodecContext *context,
 						const uint8_t *src, size_t src_size,
 						uint8_t *dst, size_t dst_size)
 {
+	BlockDecoder block = {src, src + src_size, dst, dst_size, 0};
 	size_t		size = 0;
 
 	(void) context;
@@ -75,10 +31,11 @@ codec_snappy_decompress(CodecContext *context,
 	if (snappy_uncompressed_length((const char *) src, src_size,
 								   &size) != SNAPPY_OK || size != dst_size)
 		return false;
-	if (dst_size > CODEC_SINGLE_CALL_MAX)
-		return decode_large_block(&(BlockDecoder) {src, src + src_size, dst, dst_size, 0});
-	return snappy_uncompress((const char *) src, src_size, (char *) dst,
-							 &size) == SNAPPY_OK && size == dst_size;
+
+	/* The elements follow that size, whose varint is now known to be complete. */
+	while (*block.src++ >= 0x80)
+		continue;
+	return snappy_decode_elements(&block);
 }
 
 bool
