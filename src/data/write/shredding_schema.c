@@ -85,7 +85,7 @@ shredding_classify(LakeBytes value)
 		return PRIMITIVE_INT64;
 	if (type >= PRIMITIVE_DECIMAL4 && type <= PRIMITIVE_DECIMAL16)
 		return classify_decimal(value);
-	return type;
+	return (ValueClass) type;
 }
 
 /* ---- counting ---- */
