@@ -269,7 +269,9 @@ alter_column(LakeJson *json, const LakeField *old, const LakeField *new)
 	LakeJson   *metadata = json_find(json, "metadata");
 
 	if (!has_same_type(old, new))
-		throw_unsupported("changing the type of a column");
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "table format \"delta\" does not support changing the type or the fields of column \"%s\"",
+				   new->name);
 	json_add_string(json, "name", new->name);
 	json_add_bool(json, "nullable", !new->required);
 	if (new->doc != NULL || old->doc != NULL)

@@ -320,7 +320,8 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 	root = cleanup_table_path(known, table->location);
 	is_managed = catalog->store->is_managed;
 	if (!is_managed && !table->format->cleanup->allows_deletion(table))
-		purge_reject(known, "Table property gc.enabled is false.", NULL);
+		purge_reject(known, "Table property gc.enabled is false.",
+					 "Use lake.drop_table() without purge, which keeps the files.");
 	if (is_managed || !lake_store_allows(store, arena, root))
 	{
 		if (!is_managed && (!catalog_has(catalog, CATALOG_CAN_PURGE) ||
