@@ -110,9 +110,12 @@ transparent_mirror(Oid source)
 void
 transparency_check_snapshot(const QueryDesc *query)
 {
+	/* The leader has checked, so a worker need not read our tables. */
+	if (IsParallelWorker() || query->snapshot == InvalidSnapshot)
+		return;
 	if (!tables.is_valid)
 		load_tables();
-	if (tables.former == NIL || IsParallelWorker() || query->snapshot == InvalidSnapshot)
+	if (tables.former == NIL)
 		return;
 	foreach_ptr(const RangeTblEntry, rte, query->plannedstmt->rtable)
 	{
