@@ -32,7 +32,10 @@ codec_snappy_decompress(CodecContext *context,
 								   &size) != SNAPPY_OK || size != dst_size)
 		return false;
 
-	/* The elements follow that size, whose varint is now known to be complete. */
+	/*
+	 * The elements follow that size, whose varint is now known to be
+	 * complete.
+	 */
 	while (*block.src++ >= 0x80)
 		continue;
 	return snappy_decode_elements(&block);

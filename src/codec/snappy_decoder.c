@@ -5,9 +5,9 @@
  * be interrupted, and Debian's build calls memmove() for each element, which takes up to twice as
  * long as this file.  The fuzzer and the unit tests compare the two.
  *
- * An element is a literal or a copy of earlier output, and has about six bytes.  decode_element()
- * handles all kinds, and checks every access.  decode_short_elements() is a shortcut for the
- * usual kinds, where both buffers have room to copy more bytes than necessary.
+ * An element is a literal or a copy of earlier output, and yields about six bytes on average.
+ * decode_element() handles all kinds, and checks every access.  decode_short_elements() is a
+ * shortcut for the usual kinds, where both buffers have room to copy more bytes than necessary.
  */
 #include <string.h>
 
@@ -26,10 +26,10 @@ enum
 #define PIECE			16
 #define MAX_SHORT_LEN	64
 
-/* The shortcut accesses fewer than this many bytes, from the start of an element in either buffer. */
+/* From the start of an element, the shortcut accesses fewer bytes than this in each buffer. */
 #define MARGIN			(MAX_SHORT_LEN + PIECE)
 
-/* The shortcut returns after this much output, so that decode_element() polls for interrupts. */
+/* The shortcut returns after this much output.  Every 256th return checks for interrupts. */
 #define STRETCH			((size_t) 32 << 10)
 
 static bool
@@ -124,11 +124,14 @@ repeat_pattern(uint8_t *to, size_t distance, size_t len)
 static inline uintptr_t
 choose(size_t kind, uintptr_t for_literal, uintptr_t for_copy)
 {
-	__asm__("":"+r"(kind), "+r"(for_literal), "+r"(for_copy));
+__asm__("":"+r"(kind), "+r"(for_literal), "+r"(for_copy));
 	return kind == TAG_LITERAL ? for_literal : for_copy;
 }
 
-/* Decodes elements until one is unusual or invalid, a buffer is nearly at its end, or STRETCH. */
+/*
+ * Decodes up to STRETCH bytes.  Stops early at an element that is unusual or invalid, or within
+ * MARGIN of the end of a buffer.
+ */
 static void
 decode_short_elements(BlockDecoder *block)
 {
@@ -151,6 +154,8 @@ decode_short_elements(BlockDecoder *block)
 		size_t		distance = element->base + ((src[1] | (size_t) src[2] << 8) & element->mask);
 		size_t		literal_size = (tag >> 2) + 2;
 		size_t		copy_size = kind + 1;
+
+		/* This is an integer, because the distance has not been checked yet. */
 		uintptr_t	from = choose(kind, (uintptr_t) src + 1, (uintptr_t) dst - distance);
 
 		/*

@@ -121,8 +121,12 @@ check_stream(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t piece)
 		abort();
 }
 
-/* The buffers have exactly the declared size, so that sanitizers catch overruns. */
-static void
+/*
+ * Returns whether our decoder accepts a block, in which case libsnappy must agree.  The converse
+ * does not hold: libsnappy takes a literal of 2 ^ 32 bytes for an empty one.  The buffers have
+ * exactly the declared size, so that sanitizers catch overruns.
+ */
+static bool
 check_snappy(LakeBytes src)
 {
 	size_t		size;
@@ -132,27 +136,33 @@ check_snappy(LakeBytes src)
 
 	if (snappy_uncompressed_length((const char *) src.data, src.len, &size) != SNAPPY_OK ||
 		size == 0 || size > APPEND_LIMIT)
-		return;
+		return false;
 	ours = malloc(size);
 	theirs = malloc(size);
 	is_valid = codec_snappy_decompress(NULL, src.data, src.len, ours, size);
-	if (snappy_uncompress((const char *) src.data, src.len, theirs, &size) != SNAPPY_OK ?
-		is_valid : !is_valid || memcmp(ours, theirs, size) != 0)
+	if (is_valid &&
+		(snappy_uncompress((const char *) src.data, src.len, theirs, &size) != SNAPPY_OK ||
+		 memcmp(ours, theirs, size) != 0))
 		abort();
 	free(ours);
 	free(theirs);
+	return is_valid;
 }
 
-/* Random input is rarely a valid block, so this also checks what libsnappy makes of it. */
+/* Random input is rarely a valid block, so this checks the block that libsnappy makes of it. */
 static void
 check_snappy_of(LakeBytes text)
 {
 	size_t		size = snappy_max_compressed_length(text.len);
-	char	   *block = malloc(size);
+	char	   *block;
 
+	if (text.len == 0 || text.len > APPEND_LIMIT)
+		return;
+	block = malloc(size);
 	snappy_compress((const char *) text.data, text.len, block, &size);
 	block = realloc(block, size);
-	check_snappy((LakeBytes) {(const uint8_t *) block, size});
+	if (!check_snappy((LakeBytes) {(const uint8_t *) block, size}))
+		abort();
 	free(block);
 }
 
@@ -168,7 +178,7 @@ check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 		check_stream(arena, codec, src, dst_size % 64 + 1);
 	if (codec == CODEC_SNAPPY)
 	{
-		check_snappy(src);
+		(void) check_snappy(src);
 		check_snappy_of(src);
 	}
 	if (codec == CODEC_GZIP)

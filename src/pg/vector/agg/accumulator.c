@@ -40,7 +40,7 @@ static const struct
 {
 	Accumulate	kernel;
 	Size		size;
-	bool		has_varlena;	/* at the end of a partial state */
+	bool		has_varlena;	/* at the end of each partial state */
 }			methods[] = {
 	[AGGREGATE_COUNT] = {accumulate_count, sizeof(int64)},
 	[AGGREGATE_INTEGER_SUM] = {accumulate_integer_sum, SHORT_SIZE},
@@ -54,8 +54,8 @@ static const struct
 	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, SHORT_SIZE, true},
 	[AGGREGATE_DOUBLE_MIN] = {accumulate_double_min, SHORT_SIZE},
 	[AGGREGATE_DOUBLE_MAX] = {accumulate_double_max, SHORT_SIZE},
-	[AGGREGATE_INTEGER_MOMENTS] = {accumulate_integer_moments, sizeof(ExactMoments), true},
-	[AGGREGATE_DECIMAL_MOMENTS] = {accumulate_decimal_moments, sizeof(ExactMoments), true},
+	[AGGREGATE_INTEGER_MOMENTS] = {accumulate_integer_moments, sizeof(ExactMoments)},
+	[AGGREGATE_DECIMAL_MOMENTS] = {accumulate_decimal_moments, sizeof(ExactMoments)},
 	[AGGREGATE_DOUBLE_MOMENTS] = {accumulate_double_moments, offsetof(DoubleMoments, sum_y)},
 #if COMPAT_REGRESSION_TRACKS_CONSTANTS
 	[AGGREGATE_REGRESSION] = {accumulate_tracked_regression, sizeof(DoubleMoments)},
@@ -365,13 +365,13 @@ make_partial_state(const Finisher *finisher, void *state)
 	if (kind == AGGREGATE_INTEGER_SUM)
 		copy.simple.value = integer_sum(finisher, state);
 	else if (has_exact_moments(kind))
-		datum = needs_varlena(kind, &copy) ? exact_moments_serialize(state) : 0;
+		datum = needs_varlena(kind, &copy) ? exact_moments_serialize(state) : (Datum) 0;
 	else if (methods[kind].has_varlena)
 		datum = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
 									  exact_sum_total(state, finisher->context));
 	partial = memcpy((char *) palloc(size) + VARHDRSZ, &copy, methods[kind].size);
 	partial -= VARHDRSZ;
-	if (needs_varlena(kind, &copy))
+	if (datum != 0)
 	{
 		const struct varlena *value = PG_DETOAST_DATUM(datum);
 

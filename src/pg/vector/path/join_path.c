@@ -321,7 +321,7 @@ tracks_build_rows(const JoinChoice *join)
  * all of its input first, so this is not done in a query that may stop early.
  *
  * The estimate of the filter can be far off.  So the unfiltered probe rows, which would then all
- * pass through temporary files, must not be too many either.  Of a join, that is never known.
+ * pass through temporary files, must not be too many either.  A join can have any size.
  */
 static bool
 has_few_probes(const JoinChoice *join, const Path *probe, double pairs)
@@ -361,7 +361,7 @@ probe_cost(const JoinChoice *join, const Path *build, double lookups, double pai
  *
  * A cost is discounted once for each vector node above it.  That alone would favor the join
  * orders that have their most expensive step at the bottom.  So each input also gets the
- * discount of the other input's joins, and the join's own work gets both.
+ * discount of the other input's joins, and the join's own work gets both.  That nearly evens it out.
  */
 static Path *
 create_join_path(const JoinChoice *join, Path *probe, Path *build)
