@@ -33,6 +33,8 @@ FROM unnest('{f, f::float4, f::numeric}'::text[]) value;
 -- The squares of these values are too small or too large for a numeric.
 SELECT verify('SELECT trim_scale(variance(sign(id - 3.0) * (ARRAY[4e-500 - 1e-16383, 3e-500])[2 - id % 2]) * 1e1000),
                       variance(9e131071 + id) FROM @_one WHERE id BETWEEN 1 AND 5');
+-- The total combines the states of three groups, whose squares together overflow 128 bits.
+SELECT verify('SELECT variance(9000000000000000000 - id) FROM @_one WHERE id < 4 GROUP BY ROLLUP (id)');
 SELECT verify('SELECT k, bool_and(b), bool_or(b), every(k > 2), min(s), max(s), max(s) FILTER (WHERE b) FROM @ GROUP BY k');
 SELECT verify(format('SELECT %s FROM @', value))
 FROM unnest(ARRAY['avg(q * 1e200)', 'sum(r * 1e35::float4)', 'corr(q, id * 1e200)', 'regr_count(DISTINCT k, part)']) value;
