@@ -361,7 +361,8 @@ probe_cost(const JoinChoice *join, const Path *build, double lookups, double pai
  *
  * A cost is discounted once for each vector node above it.  That alone would favor the join
  * orders that have their most expensive step at the bottom.  So each input also gets the
- * discount of the other input's joins, and the join's own work gets both.  That nearly evens it out.
+ * discount of the other input's joins, and the join's own work gets both, which nearly
+ * evens it out.
  */
 static Path *
 create_join_path(const JoinChoice *join, Path *probe, Path *build)
