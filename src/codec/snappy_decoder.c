@@ -124,7 +124,7 @@ repeat_pattern(uint8_t *to, size_t distance, size_t len)
 static inline uintptr_t
 choose(size_t kind, uintptr_t for_literal, uintptr_t for_copy)
 {
-	__asm__ __volatile__("":"+r"(kind), "+r"(for_literal), "+r"(for_copy));
+__asm__ __volatile__("":"+r"(kind), "+r"(for_literal), "+r"(for_copy));
 	return kind == TAG_LITERAL ? for_literal : for_copy;
 }
 

@@ -90,13 +90,20 @@ CALL pg_temp.same('TABLE dropped', 'VALUES (3)');
 
 -- The mirror
 CALL pg_temp.same('TABLE readings_lake', 'TABLE twin.readings');
-CALL pg_temp.same('SELECT source, tiering_column, keep_local, keep_lake FROM lake.mirrors',
+CALL pg_temp.same($$SELECT source, tiering_column, keep_local, keep_lake FROM lake.mirrors WHERE source::text = 'readings'$$,
   $$VALUES ('readings', 'at', '1 year', '500 years')$$);
 INSERT INTO readings VALUES (10, '2999-01-01', 'new');
 INSERT INTO twin.readings VALUES (10, '2999-01-01', 'new');
 CALL lake.refresh_mirrors();
 CALL pg_temp.same($$SELECT * FROM lake.at(NULL::readings_lake, ref => 'main')$$, 'TABLE twin.readings');
 CALL pg_temp.same('TABLE readings', 'SELECT * FROM twin.readings WHERE at > now()');
+
+-- The transparent table
+SELECT to_regclass('visits') IS NOT NULL AS has_transparency \gset
+\if :has_transparency
+CALL pg_temp.same('SELECT id FROM visits', 'VALUES (1), (2)');
+CALL pg_temp.fails('DELETE FROM visits WHERE id = 1', 'cold');
+\endif
 
 -- Cleanup must spare the files of clones.
 RESET ROLE;

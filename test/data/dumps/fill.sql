@@ -49,6 +49,17 @@ CREATE TABLE dropped_source USING iceberg AS SELECT 4 AS id;
 SELECT FROM lake.clone_table('dropped_source', 'survivor');
 DROP TABLE dropped, dropped_source;
 
+-- A transparent table (since 0.10.0), whose old row the next refresh makes cold
+SELECT extversion NOT IN ('0.8.0', '0.9.0') AS has_transparency FROM pg_extension WHERE extname = 'lakefdw' \gset
+\if :has_transparency
+CREATE TABLE visits (id int, at date, PRIMARY KEY (id, at));
+SELECT FROM lake.mirror('visits');
+SET client_min_messages = error;
+SELECT FROM lake.set_tiering('visits', 'at', '1 year', transparent => true);
+SET client_min_messages = warning;
+INSERT INTO visits VALUES (1, '2000-01-01'), (2, '2999-01-01');
+\endif
+
 -- A tiered mirror with cold rows.  Its queue has a late row, an update and a deletion.
 CREATE TABLE readings (id int PRIMARY KEY, at date, value text);
 SELECT FROM lake.mirror('readings');

@@ -10,7 +10,8 @@ cd "${1:-$TOP}"
 
 trap 'cluster_destroy; installation_destroy' EXIT
 installation_create
-cluster_create
+cluster_create "shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off" \
+	"lakefdw.mirror_interval = 0"
 as_server mkdir "$LAKE_WORK/warehouse"
 cluster_psql -q -c 'CREATE ROLE admin SUPERUSER LOGIN; CREATE ROLE keeper; CREATE ROLE reader' \
 	-c 'CREATE DATABASE shop OWNER keeper'
