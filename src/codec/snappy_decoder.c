@@ -117,14 +117,19 @@ repeat_pattern(uint8_t *to, size_t distance, size_t len)
 		move_bytes(to, from, PIECE);
 }
 
+/* Makes the compiler forget what it knows about a variable.  This emits no instruction. */
+#define HIDE(variable) __asm__("" : "+r" (variable))
+
 /*
- * Returns the value for a kind of element.  A branch would often be mispredicted.  The empty
- * statement hides the values from the compiler, which therefore uses a conditional move.
+ * Returns the value for a kind of element.  A branch would often be mispredicted.  With the
+ * arguments hidden, the compiler uses a conditional move instead.
  */
 static inline uintptr_t
 choose(size_t kind, uintptr_t for_literal, uintptr_t for_copy)
 {
-__asm__ __volatile__("":"+r"(kind), "+r"(for_literal), "+r"(for_copy));
+	HIDE(kind);
+	HIDE(for_literal);
+	HIDE(for_copy);
 	return kind == TAG_LITERAL ? for_literal : for_copy;
 }
 
