@@ -6,6 +6,7 @@
 #define LAKE_COMPAT_BACKEND_H
 
 #include "pgstat.h"
+#include "storage/lock.h"
 #include "utils/backend_status.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
