@@ -43,7 +43,8 @@ CREATE TABLE queries AS SELECT planned(query) AS query FROM unnest(ARRAY[
     'SELECT mixed, count(DISTINCT n), sum(n), count(DISTINCT scaled::text) FILTER (WHERE n > 1) t FROM @ GROUP BY 1',
     'SELECT n, count(DISTINCT mixed), sum(mixed), max(s), count(DISTINCT scaled::text) t FROM @ GROUP BY 1',
     'SELECT count(DISTINCT mixed), sum(mixed), min(s), count(*) n FROM @',
-    'SELECT mixed, sum(id) FROM @ GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 30']) query;
+    'SELECT mixed, sum(id) FROM @ GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 30',
+    'SELECT mixed, md5(mixed::text), sum(mixed * 2) FROM @ GROUP BY 1, 2, mixed * 2 ORDER BY 3 DESC, 2 LIMIT 30']) query;
 SELECT verify_exchange(query) FROM queries;
 SET work_mem = '64kB';
 SELECT verify_exchange(query) FROM queries;
@@ -59,6 +60,12 @@ CREATE FUNCTION largest(query text, property text) RETURNS int LANGUAGE sql RETU
 SELECT largest(:'query' || 'id', 'Disk Usage') > 2000 AS all_rows,
        largest(:'query' || 'few', 'Disk Usage') < 100 AS few_rows,
        largest(:'query' || 'late', 'Disk Usage') < 1000 AS after_a_bypass;
+-- Keys that are computed from each finished group are neither exchanged nor spilled.
+\set derived 'SELECT id, md5(id::text), count(*) FROM lake GROUP BY 1, 2 ORDER BY 3 LIMIT 5'
+SELECT largest(:'derived', 'Disk Usage') BETWEEN 1 AND 1000 AS exchanged;
+SET max_parallel_workers_per_gather = 0;
+SELECT largest(:'derived', 'Disk Usage') BETWEEN 1 AND 1000 AS spilled;
+SET max_parallel_workers_per_gather = 2;
 -- A few groups need no file, and many stay within the memory limit.
 SELECT largest(:'query' || 'n', 'Disk Usage') AS disk;
 SET work_mem = '256kB';

@@ -10,6 +10,7 @@
 #include "lib/binaryheap.h"
 #include "miscadmin.h"
 #include "nodes/extensible.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/datum.h"
 #include "utils/memutils.h"
@@ -383,6 +384,36 @@ set_up_columns(VectorAgg *agg)
 }
 
 /*
+ * Replaces the input columns that nothing uses with NULLs.  Spills and exchanges have all columns,
+ * so they would otherwise compute and write the keys that we derive from each finished group.
+ */
+static void
+omit_unused_columns(VectorAgg *agg)
+{
+	Bitmapset  *arguments = vector_node_references(vector_node_exprs(&agg->node));
+	ExprScope  *scope = expr_scope_create(&agg->node.state.ss, 0);
+	List	   *columns = NIL;
+	bool		has_unused = false;
+
+	for (int i = 0; i < agg->input_width; i++)
+	{
+		Oid			type = exprType((Node *) vector_node_attribute(&agg->node, i));
+
+		if (agg->stored_index[i] >= 0 || bms_is_member(i, arguments))
+			columns = lappend(columns, vector_expr_for_column(i));
+		else
+		{
+			Const	   *null = makeNullConst(type, -1, InvalidOid);
+
+			columns = lappend(columns, vector_expr_compile(scope, (Expr *) null));
+			has_unused = true;
+		}
+	}
+	if (has_unused)
+		agg->input = projection_create(scope, agg->input, NIL, columns);
+}
+
+/*
  * Only groups that satisfy HAVING count towards the bound.  Our parent tests it again,
  * for the few that remain.
  */
@@ -485,6 +516,8 @@ agg_begin(CustomScanState *state, EState *estate, int eflags)
 		DO_AGGSPLIT_SKIPFINAL(castNode(Aggref, vector_node_attribute(&agg->node,
 																	 agg->input_width))->aggsplit);
 	set_up_columns(agg);
+	if (agg->is_grouped)
+		omit_unused_columns(agg);
 	agg_input_set_up(agg, output_count(agg));
 	set_up_bound(agg);
 	if (agg->divides_values)
