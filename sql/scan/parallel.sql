@@ -54,6 +54,19 @@ SET parallel_setup_cost = 0;
 RESET min_parallel_table_scan_size;
 SELECT * FROM shape('SELECT sum(id) FROM orders');
 SET min_parallel_table_scan_size = 0;
+-- The lake scans of an Append share the cost of starting workers, and its heap scans take no part.
+CREATE TABLE local_orders AS SELECT id FROM orders;
+CREATE FUNCTION startup_cost(query text) RETURNS numeric LANGUAGE plpgsql
+    SET parallel_setup_cost = 1000 SET cpu_tuple_cost = 1e6 AS $$
+DECLARE plan jsonb;
+BEGIN
+    EXECUTE format('EXPLAIN (FORMAT JSON) SELECT id FROM (%s) s', query) INTO plan;
+    RETURN round(jsonb_path_query_first(plan,
+        'strict $.** ? (@."Node Type" == "Foreign Scan" && @."Parallel Aware" == true)."Startup Cost"')::numeric, -3);
+END $$;
+SELECT startup_cost('SELECT id FROM orders') AS alone,
+       startup_cost('SELECT id FROM orders UNION ALL SELECT id FROM orders') AS with_lake,
+       startup_cost('SELECT id FROM orders UNION ALL SELECT id FROM local_orders') AS with_heap;
 -- Parallel-restricted conditions prevent a parallel scan.
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE id > random()');
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE id > setseed(0)::text::int');

@@ -12,6 +12,7 @@
 
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
+#include "foreign/fdwapi.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -679,24 +680,35 @@ cost_start_workers(int workers)
 	return parallel_setup_cost * (WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
 }
 
+/* Is a member of an append relation scanned by the same wrapper as baserel? */
+static bool
+is_scanned_alike(RelOptInfo *member, const RelOptInfo *baserel)
+{
+	return member != NULL && member->fdwroutine != NULL && !IS_DUMMY_REL(member) &&
+		member->fdwroutine->GetForeignPaths == baserel->fdwroutine->GetForeignPaths;
+}
+
 /*
- * Returns a scan's share of the cost of starting workers.  The members of an
- * append relation share the workers of one Gather.
+ * Returns a scan's share of the cost of starting workers.  The members of an append relation
+ * share the workers of one Gather, but only its lake scans are charged for them.
  */
 static Cost
 workers_start_cost(PlannerInfo *root, const RelOptInfo *baserel, int workers)
 {
 	Cost		cost = cost_start_workers(workers);
-	int			siblings = 0;
-	ListCell   *cell;
+	int			scans = 0;
 	Index		parent;
 
 	if (baserel->reloptkind != RELOPT_OTHER_MEMBER_REL)
 		return cost;
 	parent = root->append_rel_array[baserel->relid]->parent_relid;
-	foreach(cell, root->append_rel_list)
-		siblings += lfirst_node(AppendRelInfo, cell)->parent_relid == parent;
-	return cost / Max(siblings, 1);
+	foreach_ptr(const AppendRelInfo, member, root->append_rel_list)
+	{
+		if (member->parent_relid == parent &&
+			is_scanned_alike(root->simple_rel_array[member->child_relid], baserel))
+			scans++;
+	}
+	return cost / Max(scans, 1);
 }
 
 void
