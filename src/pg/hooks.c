@@ -8,7 +8,6 @@
  */
 #include "postgres.h"
 
-#include "access/parallel.h"
 #include "access/xact.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
@@ -83,8 +82,8 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/internal_query.h"
+#include "pg/util/malloc_tuning.h"
 #include "pg/util/user_code.h"
-#include "pg/util/worker_heap.h"
 
 /* What was installed before us, or else the server's standard function */
 static planner_hook_type next_planner;
@@ -376,8 +375,7 @@ lake_executor_start(QueryDesc *query, int eflags)
 		pending_scan_disable_workers(query, scans_bypassed != bypassed_before);
 		scroll_cursor_start(query);
 		hash_join_keys_link(query);
-		if (IsParallelWorker())
-			worker_heap_prepare();
+		malloc_tune_for_scans();
 	}
 }
 
