@@ -66,7 +66,9 @@ BEGIN
 END $$;
 SELECT startup_cost('SELECT id FROM orders') AS alone,
        startup_cost('SELECT id FROM orders UNION ALL SELECT id FROM orders') AS with_lake,
-       startup_cost('SELECT id FROM orders UNION ALL SELECT id FROM local_orders') AS with_heap;
+       startup_cost('SELECT id FROM orders UNION ALL SELECT id FROM local_orders') AS with_heap,
+       startup_cost('SELECT id FROM (SELECT id, 1 arm FROM orders UNION ALL SELECT id, 2 FROM orders) u
+                     WHERE arm = 1') AS with_pruned;
 -- Parallel-restricted conditions prevent a parallel scan.
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE id > random()');
 SELECT * FROM shape('SELECT sum(id) FROM orders WHERE id > setseed(0)::text::int');

@@ -12,7 +12,6 @@
 
 #include "access/sysattr.h"
 #include "catalog/pg_type.h"
-#include "foreign/fdwapi.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -680,17 +679,10 @@ cost_start_workers(int workers)
 	return parallel_setup_cost * (WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
 }
 
-/* Is a member of an append relation scanned by the same wrapper as baserel? */
-static bool
-is_scanned_alike(RelOptInfo *member, const RelOptInfo *baserel)
-{
-	return member != NULL && member->fdwroutine != NULL && !IS_DUMMY_REL(member) &&
-		member->fdwroutine->GetForeignPaths == baserel->fdwroutine->GetForeignPaths;
-}
-
 /*
  * Returns a scan's share of the cost of starting workers.  The members of an append relation
- * share the workers of one Gather, but only its lake scans are charged for them.
+ * share the workers of one Gather, but only its lake scans are charged for them.  The division is
+ * approximate: some may get no partial path, and each level of partitions is counted separately.
  */
 static Cost
 workers_start_cost(PlannerInfo *root, const RelOptInfo *baserel, int workers)
@@ -702,12 +694,19 @@ workers_start_cost(PlannerInfo *root, const RelOptInfo *baserel, int workers)
 	if (baserel->reloptkind != RELOPT_OTHER_MEMBER_REL)
 		return cost;
 	parent = root->append_rel_array[baserel->relid]->parent_relid;
-	foreach_ptr(const AppendRelInfo, member, root->append_rel_list)
+	foreach_ptr(const AppendRelInfo, info, root->append_rel_list)
 	{
-		if (member->parent_relid == parent &&
-			is_scanned_alike(root->simple_rel_array[member->child_relid], baserel))
+		RelOptInfo *member = root->simple_rel_array[info->child_relid];
+
+		if (info->parent_relid == parent && member != NULL &&
+			plan_is_lake_rel(member) && !IS_DUMMY_REL(member))
 			scans++;
 	}
+
+	/*
+	 * The mirror of a transparent table is costed before it is added to the
+	 * list.
+	 */
 	return cost / Max(scans, 1);
 }
 
