@@ -44,7 +44,8 @@ CREATE TABLE queries AS SELECT planned(query) AS query FROM unnest(ARRAY[
     'SELECT n, count(DISTINCT mixed), sum(mixed), max(s), count(DISTINCT scaled::text) t FROM @ GROUP BY 1',
     'SELECT count(DISTINCT mixed), sum(mixed), min(s), count(*) n FROM @',
     'SELECT mixed, sum(id) FROM @ GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 30',
-    'SELECT mixed, md5(mixed::text), sum(mixed * 2) FROM @ GROUP BY 1, 2, mixed * 2 ORDER BY 3 DESC, 2 LIMIT 30']) query;
+    'SELECT mixed, md5(mixed::text), sum(mixed * 2) FROM @ GROUP BY 1, 2, mixed * 2 ORDER BY 3 DESC, 2 LIMIT 30',
+    'SELECT mixed, md5(mixed::text), count(DISTINCT n) FILTER (WHERE id > 5) FROM @ GROUP BY 1, 2 ORDER BY 3 DESC, 2 LIMIT 30']) query;
 SELECT verify_exchange(query) FROM queries;
 SET work_mem = '64kB';
 SELECT verify_exchange(query) FROM queries;

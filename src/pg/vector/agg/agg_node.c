@@ -384,8 +384,9 @@ set_up_columns(VectorAgg *agg)
 }
 
 /*
- * Replaces the input columns that nothing uses with NULLs.  Spills and exchanges have all columns,
- * so they would otherwise compute and write the keys that we derive from each finished group.
+ * Replaces unused input columns with NULLs.  Spills and exchanges write every input column, which
+ * would evaluate for each row the keys that we compute only for the returned groups; see
+ * computed_keys().
  */
 static void
 omit_unused_columns(VectorAgg *agg)
@@ -516,6 +517,7 @@ agg_begin(CustomScanState *state, EState *estate, int eflags)
 		DO_AGGSPLIT_SKIPFINAL(castNode(Aggref, vector_node_attribute(&agg->node,
 																	 agg->input_width))->aggsplit);
 	set_up_columns(agg);
+	/* Without grouping, there are no computed keys. */
 	if (agg->is_grouped)
 		omit_unused_columns(agg);
 	agg_input_set_up(agg, output_count(agg));
