@@ -110,8 +110,13 @@ transparent_mirror(Oid source)
 void
 transparency_check_snapshot(const QueryDesc *query)
 {
-	/* The leader has checked, so a worker need not read our tables. */
-	if (IsParallelWorker() || query->snapshot == InvalidSnapshot)
+	bool		is_leaders_plan = IsParallelWorker() && query->dest->mydest == DestTupleQueue;
+
+	/*
+	 * A leader has checked its own plan, but not the queries that functions
+	 * run in its workers.
+	 */
+	if (is_leaders_plan || query->snapshot == InvalidSnapshot)
 		return;
 	if (!tables.is_valid)
 		load_tables();

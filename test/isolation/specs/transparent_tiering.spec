@@ -13,6 +13,8 @@ setup
 	INSERT INTO p TABLE t;
 	CREATE TABLE totals (id int PRIMARY KEY, n int);
 	INSERT INTO totals VALUES (1, 0), (2, 0);
+	CREATE FUNCTION ids_in_t() RETURNS int[] LANGUAGE plpgsql STABLE PARALLEL SAFE
+		AS 'BEGIN RETURN (SELECT array_agg(id ORDER BY id) FROM t); END';
 	SELECT FROM unnest(ARRAY['t', 'p']::regclass[]) r, lake.mirror(r, 'lake');
 }
 setup { CALL lake.refresh_mirrors(); }
@@ -21,6 +23,7 @@ setup { SELECT FROM unnest(ARRAY['t', 'p']::regclass[]) r, lake.set_tiering(r, '
 teardown
 {
 	DROP TABLE t, p, totals, t_lake, p_lake;
+	DROP FUNCTION ids_in_t;
 	DROP SERVER lake CASCADE;
 	DROP EXTENSION lakefdw;
 }
@@ -66,6 +69,12 @@ step pause			{ SET lakefdw.injection_point = 'cold-rows-checked'; }
 step begin			{ BEGIN; }
 step snapshot		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT; }
 step read_t			{ SELECT array_agg(id ORDER BY id) FROM t; }
+step use_worker
+{
+	SELECT FROM pg_settings, set_config(name, 'regress', true)
+	WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
+}
+step call_reader	{ SELECT ids_in_t(); }
 step read_p			{ SELECT array_agg(id ORDER BY id) FROM p; }
 step read_recent	{ SELECT array_agg(id ORDER BY id) FROM p WHERE at >= '2000-01-01'; }
 step add			{ INSERT INTO t VALUES (4, '2999-01-01', 0); }
@@ -133,10 +142,14 @@ permutation move_t add_late read_t snapshot move_t read_t commit read_t
 # A snapshot from before the cold rows moved back would see them nowhere.
 permutation move_t snapshot stop read_t commit read_t
 
-# So would one from before the tiering began, if their partition has been dropped since.
+# That also applies to a function in a parallel worker, whose query the leader has not seen.
+permutation move_t snapshot use_worker stop call_reader commit
+permutation move_t stop snapshot use_worker call_reader commit
+
+# It applies to a snapshot from before the tiering began, if their partition has been dropped since.
 permutation stop_p snapshot start_p move_p begin_drop commit_drop add_default stop_p read_p commit read_p
 
-# So would one from before the table got its current mirror, whatever that has counted since.
+# So it does to one from before the table got its current mirror, whatever that has counted since.
 permutation move_t snapshot stop replace_mirror read_t commit read_t
 permutation move_p snapshot reattach read_p commit read_p
 
