@@ -55,6 +55,7 @@ class TransparentRunner(Runner):
         super().__init__(counts)
         self.tiering = "none"       # a value of TIERING
         self.pending = {}           # session -> that value once it commits
+        self.before_recall = set()  # sessions whose snapshot may see an opaque tiering that has ended
 
     def create(self, sql):
         require(self.scheduler.monitor, sql)
@@ -88,14 +89,19 @@ class TransparentRunner(Runner):
     def end_transaction(self, session, is_committed):
         super().end_transaction(session, is_committed)
         tiering = self.pending.pop(session.name, self.tiering)
-        if is_committed:
-            self.tiering = tiering
+        self.before_recall.discard(session.name)
+        if not is_committed:
+            return
+        # An older snapshot still sees the table as it was then, with only its hot rows.
+        if (self.tiering, tiering) == ("opaque", "none"):
+            self.before_recall |= {name for name, block in self.blocks.items() if block.start is not None}
+        self.tiering = tiering
 
     def check_success(self, block, statement, result):
         self.pending |= {statement.session: kind for text, kind in TIERING.items() if text in statement.sql}
         if statement.kind not in COMPARED:
             self.counts["succeeded", "stop_tiering" if "stop_tiering" in statement.sql else statement.kind] += 1
-        elif self.tiering != "opaque":
+        elif self.tiering != "opaque" and statement.session not in self.before_recall:
             self.compare(statement, result)
             self.counts[f"compared {statement.kind}", block.level] += 1
             self.counts["compared as", statement.session] += 1
