@@ -405,11 +405,17 @@ mirror_transparent_sources(Snapshot snapshot)
 	return transparent_sources(snapshot, NULL);
 }
 
-List *
-mirror_transparent_sources_since(Snapshot snapshot)
+bool
+mirror_was_transparent(Oid source, Snapshot snapshot)
 {
-	return list_concat(transparent_sources(snapshot, NULL),
-					   transparent_sources(SnapshotAny, snapshot));
+	List	   *visible = transparent_sources(snapshot, NULL);
+	List	   *newer = transparent_sources(SnapshotAny, snapshot);
+	bool		is_found = list_member_oid(visible, source) || list_member_oid(newer, source);
+
+	/* An SQL function keeps its memory context across any number of calls. */
+	list_free(visible);
+	list_free(newer);
+	return is_found;
 }
 
 bool

@@ -81,10 +81,10 @@ extern Oid	mirror_registry(void);
 extern List *mirror_transparent_sources(Snapshot snapshot);
 
 /*
- * Returns the OIDs of the tables that are transparent under an MVCC snapshot, or that other
- * transactions have made so at any time since.  The list can have duplicates.
+ * Is a table transparent under an MVCC snapshot, or has another transaction made it so at any time
+ * since?
  */
-extern List *mirror_transparent_sources_since(Snapshot snapshot);
+extern bool mirror_was_transparent(Oid source, Snapshot snapshot);
 
 /* Does a stored definition have this name? */
 extern bool mirror_name_is_used(const char *name);

@@ -85,6 +85,8 @@ load_tables(void)
 	tables.sources = list_copy(sources);
 	tables.former = list_difference_oid(recent, sources);
 	MemoryContextSwitchTo(caller);
+	list_free(sources);
+	list_free(recent);
 	tables.is_valid = true;
 }
 
@@ -127,7 +129,7 @@ transparency_check_snapshot(const QueryDesc *query)
 		if (rte->rtekind != RTE_RELATION || rte->enrname != NULL ||
 			!list_member_oid(tables.former, rte->relid))
 			continue;
-		if (list_member_oid(mirror_transparent_sources_since(query->snapshot), rte->relid))
+		if (mirror_was_transparent(rte->relid, query->snapshot))
 			ereport(ERROR,
 					errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					errmsg("could not serialize access to table \"%s\"", get_rel_name(rte->relid)),

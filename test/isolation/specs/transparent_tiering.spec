@@ -105,6 +105,14 @@ step lock_totals	{ SELECT * FROM totals s LEFT JOIN t ON t.id = s.id AND t.n = s
 step lock_newest	{ SELECT id FROM t WHERE n = 0 ORDER BY at DESC LIMIT 1 FOR UPDATE; }
 step skip_newest	{ SELECT id FROM t WHERE n = 0 ORDER BY at DESC LIMIT 1 FOR UPDATE SKIP LOCKED; }
 step other_commit	{ COMMIT; }
+step repeat_calls
+{
+	CREATE FUNCTION pg_temp.n_of(int) RETURNS int LANGUAGE sql STABLE AS 'SELECT n FROM t WHERE id = $1';
+	CREATE FUNCTION pg_temp.memory() RETURNS numeric LANGUAGE sql
+		AS 'SELECT sum(used_bytes) FROM pg_backend_memory_contexts';
+	SELECT max(pg_temp.memory()) - min(pg_temp.memory()) < 600000 AS is_steady
+	FROM generate_series(1, 20000) g WHERE coalesce(pg_temp.n_of(g), 0) + g IN (100, 20000);
+}
 step queue_locks	{ SELECT count(*) FROM pg_locks WHERE mode = 'SIReadLock' AND relation::regclass::text ~ 'queue'; }
 
 # A row is evicted after the check has found it hot.
@@ -152,6 +160,9 @@ permutation stop_p snapshot start_p move_p begin_drop commit_drop add_default st
 # So it does to one from before the table got its current mirror, whatever that has counted since.
 permutation move_t snapshot stop replace_mirror read_t commit read_t
 permutation move_p snapshot reattach read_p commit read_p
+
+# While such a snapshot exists, each call of a function is checked.  That must not leak memory.
+permutation move_t snapshot stop repeat_calls commit
 
 # A query locks the source before the mirror, so DDL must not hold the mirror while it waits.
 permutation move_t begin add add_column read_t commit read_t
