@@ -53,7 +53,7 @@ CORE_OBJECTS = $(CORE_SOURCES:src/%.c=$(BUILD)/core/%.o)
 CORE_LIBRARY = $(BUILD)/liblakecore.a
 CORE_LIBS = -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc -ldeflate -lz \
 	-lcurl -lexpat -lcrypto $(if $(filter vector,$(WITHOUT)),,-lpcre2-8) -lm
-CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -Isrc -Wall -Wextra -Wshadow -Wconversion \
+CORE_CFLAGS = -std=c23 -D_GNU_SOURCE -O2 -g -Isrc -Wall -Wextra -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wvla $(COMMON_CFLAGS) $(USER_CFLAGS) -fPIC \
 	$(VERSION_CFLAGS) $(CFLAGS_EXTRA)
 # The core parses untrusted files, and does not inherit the server's hardening flags.  They
@@ -62,7 +62,7 @@ HARDENING ?= $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-st
 	$(if $(findstring _FORTIFY_SOURCE,$(USER_CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2))
 
 SERVER_SOURCES := $(filter-out src/pg/testing/%,$(filter src/pg/%,$(SOURCES)))
-SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
+SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -std=gnu23 -Isrc -Wall -Wextra -Wno-unused-parameter \
 	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC $(SERVER_CFLAGS_EXTRA)
 $(BUILD)/server/pg/util/extension_objects.o: private SERVER_CFLAGS += $(VERSION_CFLAGS)
 # The test scripts set this.  It enables our assertions even if the server has none.

@@ -139,7 +139,7 @@ ANALYZER_REPORTS = $(ALL_SOURCES:src/%.c=$(BUILD)/analyzer/%.txt)
 # With assertions, the analyzer knows the invariants.  It explores a ninth of its default number of
 # states for each function, to save time.
 ANALYZER_FLAGS = --analyze --analyzer-output text -Xclang -analyzer-config -Xclang max-nodes=25000 \
-	-std=gnu11 -D_GNU_SOURCE -Isrc $(VERSION_CFLAGS) -DLAKE_ASSERTIONS
+	-std=gnu23 -D_GNU_SOURCE -Isrc $(VERSION_CFLAGS) -DLAKE_ASSERTIONS
 $(BUILD)/analyzer/gateway/%: private ANALYZER_FLAGS += $(GATEWAY_CFLAGS)
 $(BUILD)/analyzer/pg/%: private ANALYZER_FLAGS += $(CPPFLAGS) -DUSE_ASSERT_CHECKING=1 \
 	-Wno-ignored-attributes

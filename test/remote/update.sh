@@ -36,7 +36,7 @@ if [ ! -d "$old" ]; then
 fi
 make -s -j"$(nproc)" -C "$old" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" WERROR= \
 	BUILD=build PRECOMPILE=1 LAKE_ASSERTIONS= SERVER_CFLAGS_EXTRA= CFLAGS_EXTRA='-O0 -g0' \
-	CFLAGS='-O0 -fwrapv -fno-strict-aliasing' install >/dev/null ||
+	CFLAGS='-O0 -std=gnu17 -fwrapv -fno-strict-aliasing' install >/dev/null ||
 	die "could not build the old version"
 
 . test/interop/engines.sh

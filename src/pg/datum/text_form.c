@@ -587,7 +587,7 @@ static Datum
 text_form_make(const ColumnConverter *converter, const void *bytes)
 {
 	TextForm   *form = converter->text_form;
-	const LakeBytes string = *(const LakeBytes *) bytes;
+	const volatile LakeBytes string = *(const LakeBytes *) bytes;
 	const bool	is_long_json = string.len > LONG_INPUT &&
 		(form->type_oid == JSONBOID || form->type_oid == JSONOID);
 	volatile	MemoryContext caller = CurrentMemoryContext;

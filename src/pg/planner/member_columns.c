@@ -18,6 +18,7 @@
 #include "pg/planner/member_columns.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals/member_path.h"
+#include "pg/util/compat.h"
 
 typedef struct MemberSearch
 {

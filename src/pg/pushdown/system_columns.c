@@ -14,6 +14,7 @@
 #include "utils/rel.h"
 
 #include "pg/pushdown/system_columns.h"
+#include "pg/util/compat.h"
 
 static const char *
 qualified_name(Oid relid)

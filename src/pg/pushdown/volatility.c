@@ -12,6 +12,7 @@
 #include "utils/syscache.h"
 
 #include "pg/pushdown/volatility.h"
+#include "pg/util/compat.h"
 
 /* Compiled functions that run queries, such as query_to_xml(), are parallel unsafe. */
 static bool

@@ -47,5 +47,6 @@
 #include "pg/util/compat_merge.h"
 #include "pg/util/compat_planner.h"
 #include "pg/util/compat_privilege.h"
+#include "pg/util/compat_walker.h"
 
 #endif							/* LAKE_COMPAT_H */

@@ -30,6 +30,7 @@
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
 #include "pg/stats/io_stats.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"

@@ -17,6 +17,7 @@
 #include "pg/executor/scan/scan_document.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/pushdown/quals/member_path.h"
+#include "pg/util/compat.h"
 
 bool
 scan_has_members(const LakeScan *scan)

@@ -18,6 +18,7 @@
 #include "pg/pushdown/early_error.h"
 #include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/quals/quals.h"
+#include "pg/util/compat.h"
 
 /* ---- values ---- */
 

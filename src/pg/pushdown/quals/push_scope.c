@@ -9,6 +9,7 @@
 
 #include "pg/datum/value_from_datum.h"
 #include "pg/pushdown/quals/push_scope.h"
+#include "pg/util/compat.h"
 #include "table/name_mapping.h"
 
 /* Number of ValueFit values, not counting VALUE_UNKNOWN */

@@ -11,6 +11,7 @@
 #include "utils/fmgrtab.h"
 #include "utils/lsyscache.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/expr/call_analysis.h"
 #include "pg/vector/function/cast_kernels.h"
 #include "pg/vector/function/digest_kernels.h"

@@ -23,6 +23,7 @@
 #include "utils/memutils.h"
 
 #include "kernel/word_cache.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/expr/batch_attempt.h"

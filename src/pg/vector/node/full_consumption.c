@@ -10,6 +10,7 @@
 #include "access/parallel.h"
 #include "nodes/nodeFuncs.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/node/full_consumption.h"
 #include "pg/vector/node/vector_node.h"
 

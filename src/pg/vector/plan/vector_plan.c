@@ -13,6 +13,7 @@
 #include "utils/array.h"
 #include "utils/fmgroids.h"
 
+#include "pg/util/compat.h"
 #include "pg/vector/plan/vector_plan.h"
 
 /* The labels of all variances and standard deviations of a type */

@@ -11,6 +11,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/pushdown/query_level.h"
+#include "pg/util/compat.h"
 #include "pg/vector/rewrite/isolate.h"
 #include "pg/vector/rewrite/query_rewrite.h"
 #include "pg/vector/rewrite/set_operation.h"
