@@ -22,14 +22,14 @@
 static const uint8_t *run(AvroDecoder *decoder, const uint8_t *pos,
 						  const AvroOp *op, AvroSlot *base);
 
-static _Noreturn void
+[[noreturn]] static void
 throw_truncated(const AvroDecoder *decoder)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "%s has a block that ends within a record",
 			   decoder->what);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_bad_length(const AvroDecoder *decoder, const char *of, int64_t length)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "%s has %s with invalid length %lld",

@@ -62,7 +62,7 @@ struct AvroReader
 	uint64_t	records_left;	/* unread records in the current block */
 };
 
-static _Noreturn void
+[[noreturn]] static void
 throw_corrupt(const AvroReader *reader, const char *problem)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "%s \"%s\" %s at byte %llu", reader->what,
@@ -273,7 +273,7 @@ avro_reader_map_names(AvroReader *reader, const AvroFieldName *names)
 	avro_schema_map_names(reader->top, names);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_unsupported(const AvroReader *reader, AvroNode *node,
 				  const char *expected)
 {

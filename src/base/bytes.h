@@ -57,7 +57,7 @@ typedef struct ByteCursor
 } ByteCursor;
 
 /* Throws CORRUPT to report that the cursor's input is truncated. */
-extern _Noreturn void cursor_throw_truncated(const ByteCursor *cursor);
+[[noreturn]] extern void cursor_throw_truncated(const ByteCursor *cursor);
 
 /*
  * Starts reading len bytes at data.  "what" names the input in error messages,

@@ -30,7 +30,7 @@ typedef struct JsonParser
 
 static void parse_value(JsonParser *parser, json_object *parent, int depth);
 
-static _Noreturn void
+[[noreturn]] static void
 throw_syntax(const JsonParser *parser, const char *problem)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: %s at byte %zu", parser->what,
@@ -38,7 +38,7 @@ throw_syntax(const JsonParser *parser, const char *problem)
 			   (size_t) (parser->pos - parser->start));
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_no_memory(const JsonParser *parser)
 {
 	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s", parser->what);

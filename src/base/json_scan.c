@@ -34,7 +34,7 @@ is_word(uint8_t c)
 		(c >= 'A' && c <= 'Z') || c == '-' || c == '+' || c == '.';
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_truncated(void)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: unexpected end of input");

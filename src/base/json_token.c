@@ -8,7 +8,7 @@
 
 #define REPLACEMENT_CHARACTER 0xFFFD
 
-static _Noreturn void
+[[noreturn]] static void
 throw_escape(void)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: bad escape sequence");

@@ -12,7 +12,7 @@
 #include <json-c/json.h>
 #undef json_bool
 
-static _Noreturn void
+[[noreturn]] static void
 throw_no_memory(void)
 {
 	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while building JSON");

@@ -68,7 +68,7 @@ file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
 	return handle->location != NULL;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_invalid_name(const char *what, const char *name)
 {
 	lake_throw(LAKE_ERROR_INVALID, "invalid %s name \"%s\"", what, name);

@@ -26,7 +26,7 @@ extern Catalog *path_catalog_create(LakeArena *arena, ObjectStore *store,
 extern void path_catalog_set_prefix(Catalog *catalog, const char *prefix);
 
 /* Throws that error for any catalog of one table. */
-extern _Noreturn void path_catalog_throw_missing(Catalog *catalog, LakeArena *arena,
-												 const char *location);
+[[noreturn]] extern void path_catalog_throw_missing(Catalog *catalog, LakeArena *arena,
+													const char *location);
 
 #endif							/* LAKE_PATH_CATALOG_H */

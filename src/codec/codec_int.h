@@ -103,10 +103,10 @@ extern bool codec_block_literal(BlockDecoder *block, size_t len);
 extern bool codec_block_match(BlockDecoder *block, size_t distance, size_t len);
 
 /* Throws LIMIT to report that decompressed data exceeds limit bytes. */
-extern _Noreturn void codec_throw_limit(size_t limit);
+[[noreturn]] extern void codec_throw_limit(size_t limit);
 
 /* Throws NO_MEMORY to report that the library could not allocate memory. */
-extern _Noreturn void codec_throw_no_state(const char *library);
+[[noreturn]] extern void codec_throw_no_state(const char *library);
 
 /*
  * Reserves space in dst for the next chunk of streaming output.  start is the

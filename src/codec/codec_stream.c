@@ -74,7 +74,7 @@ codec_stream_encoder(LakeArena *arena, LakeCodec codec)
 	return stream;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_corrupt(const CodecStream *stream, const char *reason)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "corrupt %s data: %s", codec_name(stream->codec), reason);

@@ -38,7 +38,7 @@ typedef struct TermParser
 
 /* ---- tokens ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_syntax(const TermParser *parser)
 {
 	if (parser->kind == TOKEN_END)

@@ -4,8 +4,6 @@
 #ifndef LAKE_GATEWAY_OPTIONS_H
 #define LAKE_GATEWAY_OPTIONS_H
 
-#include <stdbool.h>
-
 /* Strings are NULL if they were not given and have no default. */
 typedef struct GatewayOptions
 {

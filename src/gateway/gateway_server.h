@@ -4,8 +4,6 @@
 #ifndef LAKE_GATEWAY_SERVER_H
 #define LAKE_GATEWAY_SERVER_H
 
-#include <stdbool.h>
-
 /*
  * Serves a listening socket in other threads, or exits.  The certificate and its key are in
  * PEM format and must stay valid, or are NULL for plain HTTP.

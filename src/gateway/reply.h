@@ -5,7 +5,6 @@
 #define LAKE_REPLY_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 
 /* Starts out zeroed.  Its owner frees the body. */
 typedef struct Reply

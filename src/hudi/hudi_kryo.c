@@ -38,7 +38,7 @@ typedef struct Decoder
 	LAKE_ARRAY(LakeBytes) objects;	/* its text, or a HoodieKey's key */
 } Decoder;
 
-static _Noreturn void
+[[noreturn]] static void
 throw_invalid(void)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "Hudi delete block has an invalid object");

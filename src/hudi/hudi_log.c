@@ -198,7 +198,7 @@ typedef struct AvroBlock
 	uint64_t	records_left;
 } AvroBlock;
 
-static _Noreturn void
+[[noreturn]] static void
 throw_wrong_length(void)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "Avro records of a Hudi log block do not match its length");

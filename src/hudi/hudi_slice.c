@@ -88,7 +88,7 @@ supersedes(const HudiSlice *slice, const HudiFile *file, const HudiFile *other)
 
 /* ---- checks ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_cleaned(LakeArena *arena, const HudiSlice *slice, const char *name)
 {
 	lake_throw_hint(LAKE_ERROR_MISSING,

@@ -219,7 +219,7 @@ load_commit(Loader *loader, const char *location, const HudiAction *pinned)
 	return file != NULL;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_gone(const HudiTable *table, const HudiAction *commit)
 {
 	lake_throw_hint(LAKE_ERROR_MISSING,

@@ -18,7 +18,7 @@ store_error_set(StoreError *error, LakeErrorCode code, const char *fmt,...)
 	va_end(args);
 }
 
-_Noreturn void
+void
 store_error_throw(const StoreError *error)
 {
 	if (error->hint != NULL)
@@ -26,7 +26,7 @@ store_error_throw(const StoreError *error)
 	lake_throw(error->code, "%s", error->message);
 }
 
-_Noreturn void
+void
 store_throw_missing(const StoreBackend *backend, const char *what, const char *location)
 {
 	StoreError	error;

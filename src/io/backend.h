@@ -348,10 +348,10 @@ extern void store_error_set(StoreError *error, LakeErrorCode code,
 			__attribute__((format(printf, 3, 4)));
 
 /* Throws an error that an operation returned. */
-extern _Noreturn void store_error_throw(const StoreError *error);
+[[noreturn]] extern void store_error_throw(const StoreError *error);
 
 /* Throws MISSING for a file of a backend.  what is its kind, such as "manifest". */
-extern _Noreturn void store_throw_missing(const StoreBackend *backend, const char *what,
-										  const char *location);
+[[noreturn]] extern void store_throw_missing(const StoreBackend *backend, const char *what,
+											 const char *location);
 
 #endif							/* LAKE_BACKEND_H */

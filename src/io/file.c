@@ -224,7 +224,7 @@ lake_file_find(ObjectStore *store, LakeArena *arena, const char *location)
 	return open_direct(&resolved, arena, location, LAKE_SIZE_UNKNOWN);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_missing(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
 {
 	store_throw_missing(resolve_file(store, arena, location).backend, what, location);

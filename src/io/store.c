@@ -331,7 +331,7 @@ find_share(ObjectStore *store, LakeArena *arena, const char *path)
 	return path_limit_find_share(store->limit, path);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 reject_alias(const char *path)
 {
 	lake_throw(LAKE_ERROR_DENIED,

@@ -50,14 +50,14 @@ typedef struct FileImport
 } FileImport;
 
 /* problem continues a sentence that begins with the column. */
-static _Noreturn void
+[[noreturn]] static void
 reject(const FileImport *import, const char *column, const char *problem)
 {
 	lake_throw_hint(LAKE_ERROR_INVALID, COPY_HINT, "cannot add file \"%s\": column \"%s\" %s",
 					import->location, column, problem);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 reject_field(const FileImport *import, int32_t id, const char *problem)
 {
 	const char *path = lake_schema_path(import->scratch, import->write->schema, id);
@@ -65,7 +65,7 @@ reject_field(const FileImport *import, int32_t id, const char *problem)
 	reject(import, path == NULL ? "?" : path, problem);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 reject_null(const FileImport *import, int32_t id, const char *problem)
 {
 	const char *column = lake_schema_path(import->scratch, import->write->schema, id);

@@ -9,7 +9,7 @@
 #define LAKE_ASSERTION_H
 
 /* Prints the condition and aborts.  An error could be caught, or pass for an expected one. */
-extern _Noreturn void lake_assertion_failed(const char *condition, const char *file, int line);
+[[noreturn]] extern void lake_assertion_failed(const char *condition, const char *file, int line);
 
 /* The condition must have no side effects.  It is always compiled, but may not be evaluated. */
 #ifdef LAKE_ASSERTIONS

@@ -26,7 +26,6 @@
 #ifndef LAKE_RUNTIME_H
 #define LAKE_RUNTIME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -156,15 +155,15 @@ extern char *lake_printf(LakeArena *arena, const char *fmt,...)
 extern void lake_defer(LakeArena *arena, void (*fn) (void *), void *arg);
 
 /* Raises an error with a printf-formatted message. */
-extern _Noreturn void lake_throw(LakeErrorCode code, const char *fmt,...)
+[[noreturn]] extern void lake_throw(LakeErrorCode code, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
 /*
  * Raises an error with a printf-formatted message and a HINT that suggests a
  * fix.  hint is a complete sentence, not a format string.
  */
-extern _Noreturn void lake_throw_hint(LakeErrorCode code, const char *hint,
-									  const char *fmt,...)
+[[noreturn]] extern void lake_throw_hint(LakeErrorCode code, const char *hint,
+										 const char *fmt,...)
 			__attribute__((format(printf, 3, 4)));
 
 /*

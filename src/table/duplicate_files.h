@@ -18,6 +18,6 @@
 extern const bool *duplicate_files_find(LakeArena *arena, const ScanPlan *plan);
 
 /* Throws UNSUPPORTED for an attempt to change rows of such a file. */
-extern _Noreturn void duplicate_file_throw(const char *path);
+[[noreturn]] extern void duplicate_file_throw(const char *path);
 
 #endif							/* LAKE_DUPLICATE_FILES_H */

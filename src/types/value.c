@@ -283,7 +283,7 @@ lake_value_truncate_bound(LakeArena *arena, const LakeType *type,
 
 /* ---- JSON ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_default(LakeArena *arena, const LakeType *type, LakeJson *json)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,

@@ -122,7 +122,7 @@ def declared_by(module):
     header = Path("src", module + ".h")
     if not header.exists():
         return set()
-    return set(re.findall(r"^extern\b[^;]*?(\w+)\s*(?:\((?!\*)|[;\[)])",
+    return set(re.findall(r"^(?:\[\[\w+\]\] )?extern\b[^;]*?(\w+)\s*(?:\((?!\*)|[;\[)])",
                           code_of(header), re.M))
 
 

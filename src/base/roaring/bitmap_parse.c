@@ -66,14 +66,14 @@ read_header(ByteCursor *cursor, Header *header)
 		header->offsets = cursor_take(cursor, (uint64_t) header->count * 4);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_order(const char *of)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,
 			   "%s has %s that are not in ascending order", what, of);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_cardinality(const BitmapContainer *container, uint64_t actual)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,

@@ -83,7 +83,7 @@ name(Conversion *conversion, const void *in, const uint8_t *nulls, \
 
 /* A conversion by a C cast, which cannot fail. */
 #define CAST_VALUE(conversion, in, out) \
-	(*(out) = (__typeof__(*(out))) (in), (ConversionFailure) CONVERSION_OK)
+	(*(out) = (typeof(*(out))) (in), (ConversionFailure) CONVERSION_OK)
 
 static inline ConversionFailure
 exact_double(const Conversion *conversion, int64_t in, double *out)
@@ -577,7 +577,7 @@ find_decimal_rule(Conversion *conversion, const ParquetField *source,
 	return false;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_mismatch(LakeArena *arena, const ParquetField *source,
 			   const LakeType *type)
 {

@@ -69,9 +69,9 @@ extern void conversion_set_calendar(Conversion *conversion, const LakeType *type
 									LegacyCalendar *calendar);
 
 /* Throws the error that corresponds to conversion->failure. */
-extern _Noreturn void conversion_throw(const Conversion *conversion,
-									   LakeArena *arena,
-									   const ParquetField *source,
-									   const LakeType *type);
+[[noreturn]] extern void conversion_throw(const Conversion *conversion,
+										  LakeArena *arena,
+										  const ParquetField *source,
+										  const LakeType *type);
 
 #endif							/* LAKE_CONVERSION_H */

@@ -58,7 +58,7 @@ fixed_size(const LakeVector *part)
 				(uint32_t) vector_layout_width(part->layout));
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_too_long(void)
 {
 	lake_throw(LAKE_ERROR_LIMIT,

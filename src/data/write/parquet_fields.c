@@ -48,7 +48,7 @@ set_decimal(ParquetField *out, const LakeType *type)
 	}
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_unwritable(LakeArena *arena, const LakeField *field)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "column \"%s\" has type %s, which cannot be written",

@@ -20,7 +20,7 @@ enum
 	WORD_TABLE_ID, WORD_STORAGE, WORD_COMPACTION, WORD_LATEST, FIXED_WORDS
 };
 
-static _Noreturn void
+[[noreturn]] static void
 throw_invalid(void)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "catalog's list of the commits of a Delta table is invalid");

@@ -23,7 +23,7 @@ to_bytes(LakeArena *arena, LakeJson *json)
 	return text_as_bytes(json_to_cstring(arena, json));
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_unsupported(const char *what)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "table format \"delta\" does not support %s", what);

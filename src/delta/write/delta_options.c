@@ -18,7 +18,7 @@
 
 /* ---- features ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_feature(const char *name)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED,

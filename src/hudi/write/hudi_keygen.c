@@ -161,7 +161,7 @@ check_date(const LakeField *column, const LakeValue *value)
 				   column->name);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_empty_key(void)
 {
 	lake_throw(LAKE_ERROR_INVALID, "record key of a Hudi table cannot be empty");

@@ -27,7 +27,7 @@
 
 /* ---- features ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_feature(const char *feature)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot write to a Hudi table with %s", feature);

@@ -247,7 +247,7 @@ hudi_log_writer_create(LakeArena *arena, OutputFile *output, int64_t instant,
 
 /* ---- values ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_unfit(const Encoder *encoder, const char *what)
 {
 	lake_throw(LAKE_ERROR_INVALID, "field \"%s\" of the Hudi table cannot hold %s",

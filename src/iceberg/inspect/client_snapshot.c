@@ -83,14 +83,14 @@ has_operation(const ClientCheck *check, const char *operation)
 	return strcmp(check->snapshot->operation, operation) == 0;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 reject(const ListedFile *file, const char *problem, const char *hint)
 {
 	lake_throw_hint(LAKE_ERROR_INVALID, hint, "%s file \"%s\" %s",
 					file->content == CONTENT_DATA ? "data" : "delete", file->path, problem);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 reject_operation(const ClientCheck *check, const char *effect)
 {
 	lake_throw_hint(LAKE_ERROR_INVALID,

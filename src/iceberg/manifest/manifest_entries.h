@@ -100,7 +100,7 @@ extern LakeBytes entry_iterator_bound(const EntryIterator *iter,
 									  MetricKind kind, int slot);
 
 /* Throws CORRUPT for the named field; problem is a phrase such as "is missing". */
-extern _Noreturn void entry_throw(const IcebergEntry *entry, const char *name,
-								  const char *problem);
+[[noreturn]] extern void entry_throw(const IcebergEntry *entry, const char *name,
+									 const char *problem);
 
 #endif							/* LAKE_MANIFEST_ENTRIES_H */

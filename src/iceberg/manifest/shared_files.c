@@ -216,7 +216,7 @@ choose_manifest(SharedSnapshot *snapshot)
 
 /* ---- checks ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 reject(const char *location)
 {
 	/* The usual cause is that DuckDB puts a delete file beside its data file. */

@@ -112,14 +112,14 @@ has(const MetadataText *text, MetadataKey key)
 	return text->members[key].len > 0;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_missing(MetadataKey key)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "table metadata has no \"%s\"",
 			   metadata_keys[key].name);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_not_integer(MetadataKey key)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,

@@ -181,7 +181,7 @@ iceberg_property_at(const LakeTable *table, int index, const char **key,
 
 /* ---- typed accessors ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_property(const char *key, const char *value, const char *expected)
 {
 	lake_throw_hint(LAKE_ERROR_INVALID,

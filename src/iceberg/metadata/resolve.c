@@ -177,7 +177,7 @@ suggest_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 }
 
 /* IDs are random, so in a table that has lost snapshots, most could be either. */
-static _Noreturn void
+[[noreturn]] static void
 throw_no_snapshot(LakeArena *arena, const LakeTable *table, SegmentList segments, int64_t id)
 {
 	if (has_existed(arena, table, segments, id))
@@ -193,7 +193,7 @@ throw_no_snapshot(LakeArena *arena, const LakeTable *table, SegmentList segments
 					"snapshot %lld does not exist, or has expired", (long long) id);
 }
 
-_Noreturn void
+void
 resolve_throw_no_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 {
 	throw_no_snapshot(arena, table, (SegmentList) {0}, id);
@@ -257,7 +257,7 @@ suggest_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, const
  * Reports a time that precedes the snapshot log.  Once that has been cut, nothing shows when the
  * table was created.
  */
-static _Noreturn void
+[[noreturn]] static void
 throw_no_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeTable *file,
 			  int64_t time_ms)
 {
@@ -371,7 +371,7 @@ list_refs(LakeArena *arena, const SnapshotRef *refs, size_t count)
 	return (const char *) text.data;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_no_ref(LakeArena *arena, const LakeTable *table, const SnapshotRef *refs,
 			 size_t count, const char *name)
 {

@@ -20,8 +20,8 @@ extern LakeVersion iceberg_resolve(LakeArena *arena, const LakeTable *table, Obj
  * Throws UNDEFINED for an unknown snapshot ID, with a hint that suggests
  * existing snapshots.  The hint is built in arena.
  */
-extern _Noreturn void resolve_throw_no_snapshot(LakeArena *arena,
-												const LakeTable *table,
-												int64_t id);
+[[noreturn]] extern void resolve_throw_no_snapshot(LakeArena *arena,
+												   const LakeTable *table,
+												   int64_t id);
 
 #endif							/* LAKE_RESOLVE_H */

@@ -143,7 +143,7 @@ comparable(LakeArena *arena, LakeBytes path)
 											path.len));
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_entry(const ManifestEntry *entry, const char *problem)
 {
 	lake_throw(LAKE_ERROR_CORRUPT, "delete file \"%.*s\" %s",

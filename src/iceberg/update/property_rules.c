@@ -226,7 +226,7 @@ iceberg_correct_property_name(const char *key)
 	return nearest.best;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_value(const char *key, const char *value, const char *expected)
 {
 	lake_throw(LAKE_ERROR_INVALID, "table property \"%s\" is \"%s\", not %s",

@@ -18,7 +18,7 @@ iceberg_is_clone(const LakeTable *table)
 	return iceberg_property(table, PROPERTY_CLONE_OF) != NULL;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_obsolete(const char *member)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot clone a table whose metadata lacks \"%s\"", member);

@@ -53,7 +53,7 @@ is_temporary_failure(void *arg, LakeArena *arena, const HttpResponse *response)
 		(strcmp(code, "Throttling") == 0 || strcmp(code, "IDPCommunicationError") == 0);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_failure(LakeArena *arena, const HttpResponse *response, const char *secret)
 {
 	const XmlElement *error = find_error(arena, response);

@@ -71,7 +71,7 @@ http_error_set(StoreError *error, const HttpResponse *response,
 	va_end(args);
 }
 
-_Noreturn void
+void
 http_throw(const HttpResponse *response, const char *detail, const char *fmt,...)
 {
 	StoreError	error;

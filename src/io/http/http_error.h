@@ -17,8 +17,8 @@ extern bool http_is_transient(const HttpResponse *response);
  * response, LIMIT for an oversized one, AUTH for 401 and 403, MISSING for 404,
  * and otherwise IO.
  */
-extern _Noreturn void http_throw(const HttpResponse *response,
-								 const char *detail, const char *fmt,...)
+[[noreturn]] extern void http_throw(const HttpResponse *response,
+									const char *detail, const char *fmt,...)
 			__attribute__((format(printf, 3, 4)));
 
 /* Like http_throw(), but fills *error.  Never throws. */

@@ -80,7 +80,7 @@ request_form(LakeArena *arena, const OAuth2Grant *grant)
 						ambient_read_token(arena, grant->assertion_file));
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_failure(LakeArena *arena, const OAuth2Grant *grant, const HttpResponse *response)
 {
 	const char *detail = error_text_from_json(arena, response->body);

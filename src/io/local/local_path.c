@@ -50,7 +50,7 @@ local_fail_write(StoreError *error, int errnum, const char *what,
 	return false;
 }
 
-_Noreturn void
+void
 local_throw_errno(int errnum, const char *what, const char *path)
 {
 	StoreError	error;
@@ -59,7 +59,7 @@ local_throw_errno(int errnum, const char *what, const char *path)
 	store_error_throw(&error);
 }
 
-_Noreturn void
+void
 local_throw_write(int errnum, const char *what, const char *path)
 {
 	StoreError	error;

@@ -36,12 +36,12 @@ extern bool local_fail_write(StoreError *error, int errnum, const char *what,
 							 const char *path);
 
 /* Throws the error of local_fail(). */
-extern _Noreturn void local_throw_errno(int errnum, const char *what,
-										const char *path);
+[[noreturn]] extern void local_throw_errno(int errnum, const char *what,
+										   const char *path);
 
 /* Throws the error of local_fail_write(). */
-extern _Noreturn void local_throw_write(int errnum, const char *what,
-										const char *path);
+[[noreturn]] extern void local_throw_write(int errnum, const char *what,
+										   const char *path);
 
 /* Formats the path in /proc that refers to a file descriptor. */
 extern void local_proc_path(char out[PROC_PATH_SIZE], int fd);

@@ -98,7 +98,7 @@ start_get(StoreBackend *backend, LakeArena *arena, const char *path, const char 
 	return call;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_wrong_range(const RemoteCall *call)
 {
 	lake_throw(LAKE_ERROR_IO,
@@ -246,7 +246,7 @@ start_range(LakeArena *arena, const ReadRange *range)
  * The version that we expected may come from a listing that is cached with its table, as a Hudi
  * table's is.  Every later statement would then fail too.
  */
-static _Noreturn void
+[[noreturn]] static void
 throw_replaced(const InputFile *file)
 {
 	LakeCache  *cache = file->backend->store->cache;

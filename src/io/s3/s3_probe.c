@@ -63,7 +63,7 @@ is_refusal(LakeArena *arena, const HttpResponse *response)
 	return response->status == 403 && code != NULL && strcmp(code, "AccessDenied") == 0;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_inconclusive(LakeArena *arena, const HttpResponse *response, const char *action)
 {
 	http_throw(response, aws_error_detail(arena, sts_error_code(arena, response), NULL, NULL),

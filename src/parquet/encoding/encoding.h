@@ -54,7 +54,7 @@ encoding_bytes(const uint8_t *data, size_t len)
  * Throws CORRUPT for truncated input; missing is the number of values that
  * were still expected.
  */
-extern _Noreturn void encoding_throw_short(ParquetEncoding encoding,
-										   uint64_t missing);
+[[noreturn]] extern void encoding_throw_short(ParquetEncoding encoding,
+											  uint64_t missing);
 
 #endif							/* LAKE_ENCODING_H */

@@ -48,7 +48,7 @@ levels_init_v1(LevelDecoder *decoder, ByteCursor *page, int32_t encoding,
 	decoder->data = cursor_take(page, (decoder->bit_count + 7) / 8);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_too_high(const LevelDecoder *decoder, const uint32_t *levels,
 			   size_t count)
 {

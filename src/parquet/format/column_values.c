@@ -22,7 +22,7 @@ values_need_conversion(const ParquetField *field)
 		 field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_decimal(const ParquetField *field)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,

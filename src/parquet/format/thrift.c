@@ -19,7 +19,7 @@ static const char *const type_names[] = {
 	"list", "set", "map", "struct", "uuid"
 };
 
-static _Noreturn void
+[[noreturn]] static void
 throw_type(const ByteCursor *cursor, const ThriftField *field)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,

@@ -294,7 +294,7 @@ read_column_orders(LakeArena *arena, ByteCursor *cursor,
 	}
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_encrypted_footer(void)
 {
 	lake_throw(LAKE_ERROR_UNSUPPORTED,

@@ -270,7 +270,7 @@ next_step(uint32_t *end, uint32_t count)
 	return true;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_inconsistent(const ParquetNode *node)
 {
 	lake_throw(LAKE_ERROR_CORRUPT,

@@ -7,11 +7,11 @@
 #include "table/catalog.h"
 
 /* Raises 42P01, with the catalog's hint.  Requires an active snapshot. */
-extern _Noreturn void catalog_throw_missing(Catalog *catalog, TableIdent ident);
+[[noreturn]] extern void catalog_throw_missing(Catalog *catalog, TableIdent ident);
 
 /* Raises 42P07 because the name is taken. */
-extern _Noreturn void catalog_throw_duplicate(const Catalog *catalog,
-											  TableIdent ident);
+[[noreturn]] extern void catalog_throw_duplicate(const Catalog *catalog,
+												 TableIdent ident);
 
 /*
  * Raises 0A000 unless a server's catalog has a capability.  action is like "drop tables

@@ -10,7 +10,7 @@
  * Raises an internal error for a deletion that earlier checks should have ruled out.  Unlike an
  * assertion, this is part of every build, because a deletion cannot be undone.
  */
-extern _Noreturn void deletion_guard_refuse(const char *reason);
+[[noreturn]] extern void deletion_guard_refuse(const char *reason);
 
 /*
  * Refuses the deletion of path, to which path_map has been applied, if it is the file of a table's

@@ -134,7 +134,7 @@ find_table_conflict(const TableMerge *merge)
 	return NULL;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_table_conflict(const TableMerge *merge, const char *conflict)
 {
 	merge_refuse(merge->rows.clone, conflict,

@@ -30,7 +30,7 @@
 
 #define PIECE_BYTES (64 * 1024)
 
-static _Noreturn void
+[[noreturn]] static void
 throw_exists(const char *location)
 {
 	ereport(ERROR,

@@ -36,7 +36,7 @@ struct DatumWriter
 };
 
 /* Reports a not-null violation for the named column or field. */
-extern _Noreturn void writer_throw_null(const char *name);
+[[noreturn]] extern void writer_throw_null(const char *name);
 
 /*
  * Appends a Datum or NULL to out.  Raises an error if the value does not fit

@@ -50,7 +50,7 @@ type_text(const LakeType *type)
 }
 
 /* Reports that a number, given as text, does not fit the lake type. */
-static _Noreturn void
+[[noreturn]] static void
 writer_throw_range(const char *name, const LakeType *type, const char *value)
 {
 	ereport(ERROR,

@@ -49,7 +49,7 @@ throw_kind(const JsonWriter *writer, const JsonbValue *json)
 }
 
 /* Reports a JSON string that could not be parsed as the lake type. */
-static _Noreturn void
+[[noreturn]] static void
 throw_text(const JsonWriter *writer, const JsonbValue *json)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);

@@ -98,8 +98,8 @@ extern const LakeType *typemap_array_element(const LakeType *list,
 extern int	struct_field_index(const LakeType *type, const char *attribute);
 
 /* Reports that an attribute of type row_oid matches no field of the struct. */
-extern _Noreturn void struct_throw_no_field(const LakeType *type,
-											const char *column_name, Oid row_oid,
-											const char *attribute);
+[[noreturn]] extern void struct_throw_no_field(const LakeType *type,
+											   const char *column_name, Oid row_oid,
+											   const char *attribute);
 
 #endif							/* LAKE_TYPEMAP_H */

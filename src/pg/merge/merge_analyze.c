@@ -49,7 +49,7 @@ check_clauses(const List *clauses)
 	return required;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_bad_target(Relation rel, const char *detail)
 {
 	ereport(ERROR,

@@ -217,7 +217,7 @@ mirror_before_drop(Oid relid, AttrNumber attnum, int flags)
 
 /* ---- writing ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 reject_change(const LakeRelation *relation)
 {
 	ereport(ERROR,

@@ -23,7 +23,7 @@
 #include "pg/util/runtime_pg.h"
 
 /* Raises 55000 for a change of a mirror.  detail is NULL, or a format for the column's name. */
-static _Noreturn void
+[[noreturn]] static void
 reject(const TableChange *change, const char *detail, const char *column)
 {
 	ereport(ERROR,

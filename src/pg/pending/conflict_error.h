@@ -13,9 +13,9 @@
  * current version.  kind is a ConflictKind or ServerConflict, and
  * reason a full sentence in UTF-8 for the DETAIL.
  */
-extern _Noreturn void conflict_throw(const LakeRelation *base,
-									 const PendingTable *table,
-									 const LakeTable *latest, int kind,
-									 const char *reason);
+[[noreturn]] extern void conflict_throw(const LakeRelation *base,
+										const PendingTable *table,
+										const LakeTable *latest, int kind,
+										const char *reason);
 
 #endif							/* LAKE_CONFLICT_ERROR_H */

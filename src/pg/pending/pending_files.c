@@ -460,7 +460,7 @@ list_tasks(LakeArena *arena, const PendingTable *table, const LakeRelation *rela
 	return tasks;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_removed(const PendingTable *table, const LakeTable *latest, const ScanTask *task)
 {
 	conflict_throw(table->relation, table, latest, CONFLICT_REMOVED_FILE,

@@ -242,7 +242,7 @@ pending_keys_end_log(PendingTable *table, const LakeTable *version)
  * path is the file with the other row, or NULL if its name does not show who wrote it.  The DETAIL
  * omits the key, since the role that commits may not be the one that wrote it.
  */
-static _Noreturn void
+[[noreturn]] static void
 throw_duplicate(const PendingTable *log, const PendingKeys *keys, const LakeTable *head,
 				const char *path)
 {

@@ -33,7 +33,7 @@ extern void pending_own_sources(RowSources *sources, PendingTable *table, const 
 								PendingPosition position, bool is_after);
 
 /* Raises 40001 for a key that both the log and a commit up to head have added. */
-extern _Noreturn void pending_keys_throw(const PendingTable *log, const LakeTable *head);
+[[noreturn]] extern void pending_keys_throw(const PendingTable *log, const LakeTable *head);
 
 /* Returns the head of a branch, or that of main if it has yet to be created.  NULL if empty. */
 extern const LakeSnapshot *pending_branch_head(const LakeTable *table, ObjectStore *store,

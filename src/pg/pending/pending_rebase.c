@@ -96,7 +96,7 @@ current_base(const PendingTable *table)
 	return base;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_conflict(const PendingTable *table, const PendingBase *onto, int kind,
 			   const char *reason)
 {

@@ -95,10 +95,10 @@ extern const LakeField *binding_find_member(const LakeType *type,
 											const char *attribute);
 
 /* Raises 42702 for two columns of a foreign table that share a field. */
-extern _Noreturn void binding_report_duplicate(const char *relation_name,
-											   const char *first,
-											   const char *second,
-											   const LakeField *field);
+[[noreturn]] extern void binding_report_duplicate(const char *relation_name,
+												  const char *first,
+												  const char *second,
+												  const LakeField *field);
 
 /* Returns the index of the top-level field with this ID, or -1. */
 extern int	binding_field_index(const LakeSchema *schema, int32 id);

@@ -56,7 +56,7 @@ extern char *primary_key_name(Oid relid);
  * Raises 23505 for the given key values.  is_existing selects the message for rows that
  * prevent the key's creation.  hint may be NULL.
  */
-extern _Noreturn void primary_key_throw(const PrimaryKey *key, const LakeValue *values,
-										bool is_existing, const char *hint);
+[[noreturn]] extern void primary_key_throw(const PrimaryKey *key, const LakeValue *values,
+										   bool is_existing, const char *hint);
 
 #endif							/* LAKE_PRIMARY_KEY_H */

@@ -55,7 +55,7 @@ extern Expr *trusted_violation(Relation rel, const TrustedConstraint *constraint
  * Raises the error that ALTER TABLE raises for a heap table with such a row.  detail
  * and hint may be NULL.
  */
-extern _Noreturn void trusted_throw(Relation rel, const TrustedConstraint *constraint,
-									const char *detail, const char *hint);
+[[noreturn]] extern void trusted_throw(Relation rel, const TrustedConstraint *constraint,
+									   const char *detail, const char *hint);
 
 #endif							/* LAKE_TRUSTED_CONSTRAINT_H */

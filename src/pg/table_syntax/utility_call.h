@@ -31,7 +31,7 @@ extern Oid	utility_find_table(const RangeVar *name);
 extern Oid	utility_lock_table(const RangeVar *name, LOCKMODE mode);
 
 /* Raises 0A000 for a clause that lake tables do not support.  hint may be NULL. */
-extern _Noreturn void utility_reject(const char *clause, const char *hint);
+[[noreturn]] extern void utility_reject(const char *clause, const char *hint);
 
 /* Reports that an index is not created. */
 extern void utility_notice_index(void);

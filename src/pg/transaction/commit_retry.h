@@ -43,7 +43,7 @@ extern void commit_timer_stop(void);
  * Call in PG_CATCH, outside ErrorContext.  Rethrows the error; if one of the
  * timeouts caused it, the message says so instead of blaming a user request.
  */
-extern _Noreturn void commit_timer_rethrow(void);
+[[noreturn]] extern void commit_timer_rethrow(void);
 
 /*
  * Call before the first attempt.  Unless lakefdw.commit_timeout overrides it,

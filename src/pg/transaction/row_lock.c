@@ -53,7 +53,7 @@ row_lock_applies(const LakeRelation *relation)
 		relation->branch != NULL && catalog_has(relation->catalog, CATALOG_CAN_COMMIT);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_unavailable(const LakeRelation *relation)
 {
 	ereport(ERROR,

@@ -50,7 +50,7 @@ extern void table_build_await_time(void);
  * Raises 40001 for a ConflictKind or ServerConflict, with reason as its
  * DETAIL.
  */
-extern _Noreturn void table_build_throw_conflict(const EntryCommit *entry, int kind,
-												 const char *reason);
+[[noreturn]] extern void table_build_throw_conflict(const EntryCommit *entry, int kind,
+													const char *reason);
 
 #endif							/* LAKE_TABLE_BUILD_H */

@@ -145,7 +145,7 @@ context_of(LakeArena *arena)
 	return (MemoryContext) arena;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 throw_over_budget(void)
 {
 	lake_throw_hint(LAKE_ERROR_LIMIT,

@@ -52,7 +52,7 @@ value_to_json(const LakeType *type, const LakeValue *value)
 			/* Iceberg's Java library rejects an integer literal here. */
 			if (strpbrk(text, ".eE") == NULL)
 				text = psprintf("%s.0", text);
-			__attribute__((fallthrough));
+			[[fallthrough]];
 		case LAKE_BOOLEAN:
 		case LAKE_INT:
 		case LAKE_LONG:

@@ -41,7 +41,7 @@ extern bool file_constraints_find_old_type(const GainedRows *rows, const LakeFie
 										   const List *schemas);
 
 /* Reports that one of the rows violates a constraint. */
-extern _Noreturn void file_constraints_throw(Relation rel, const GainedRows *rows,
-											 const TrustedConstraint *constraint);
+[[noreturn]] extern void file_constraints_throw(Relation rel, const GainedRows *rows,
+												const TrustedConstraint *constraint);
 
 #endif							/* LAKE_FILE_CONSTRAINTS_H */

@@ -57,7 +57,7 @@ typedef struct Picker
 } Picker;
 
 /* Raises the error that refuses a pick or merge, with a reason and a hint, which may be NULL. */
-static _Noreturn void
+[[noreturn]] static void
 throw_cannot_pick(const Pick *pick, const char *detail, const char *hint)
 {
 	const char *table = change_table_name(pick->head);

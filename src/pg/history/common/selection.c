@@ -37,7 +37,7 @@ is_maintenance(const SnapshotInfo *info)
 /* ---- the arguments ---- */
 
 /* Raises an error about the arguments, with a hint on the two ways to give a range. */
-static _Noreturn void
+[[noreturn]] static void
 throw_bad_range(int sqlstate, const char *message)
 {
 	ereport(ERROR,

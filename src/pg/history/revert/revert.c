@@ -53,7 +53,7 @@ is_single(const RevertRequest *request)
 }
 
 /* Raises the error that refuses a revert, with a reason and a hint, which may be NULL. */
-static _Noreturn void
+[[noreturn]] static void
 throw_cannot_revert(const RevertRequest *request, const char *detail, const char *hint)
 {
 	int64		first_id = whole_range(request).first_id;
@@ -348,7 +348,7 @@ choose_rows(const RevertRequest *request, ConflictAction action)
 /* ---- conflicts ---- */
 
 /* Refuses a revert for its conflicts.  The hint shows how to list them, followed by "advice". */
-static _Noreturn void
+[[noreturn]] static void
 throw_changed_rows(const RevertRequest *request, const char *detail, const char *advice)
 {
 	const char *arguments = selection_as_arguments(&request->selection, "revert");
@@ -358,7 +358,7 @@ throw_changed_rows(const RevertRequest *request, const char *detail, const char 
 }
 
 /* Refuses a revert whose conflicts the action has not resolved, with advice for the cause. */
-static _Noreturn void
+[[noreturn]] static void
 throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictAction action)
 {
 	int64		count = rows->conflicts.count - rows->returned - rows->matched;

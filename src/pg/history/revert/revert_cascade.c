@@ -243,7 +243,7 @@ cascade_warn_outside(const LakeRelation *relation, const char *record, int64 tim
 /* ---- planning the reverts ---- */
 
 /* Raises the error that refuses to revert a whole transaction. */
-static _Noreturn void
+[[noreturn]] static void
 throw_cannot_cascade(const LakeRelation *relation, const char *detail)
 {
 	ereport(ERROR,

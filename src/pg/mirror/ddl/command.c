@@ -40,7 +40,7 @@ is_tiered(const Mirror *mirror)
 	return mirror != NULL && mirror->tiering_column != NULL && mirror_has_target(mirror);
 }
 
-_Noreturn void
+void
 throw_concurrent_change(Oid relid)
 {
 	ereport(ERROR,

@@ -38,6 +38,6 @@ extern bool is_prepared_drop(const Command *command);
 extern bool is_tiered(const Mirror *mirror);
 
 /* Raises 40001 for a table that another transaction has changed during the command. */
-extern _Noreturn void throw_concurrent_change(Oid relid);
+[[noreturn]] extern void throw_concurrent_change(Oid relid);
 
 #endif							/* LAKE_MIRROR_COMMAND_H */

@@ -102,7 +102,7 @@ refresh_tiered(void *arg)
  * Raises the error of the DROP, and hides its cause from all but the mirror's owner.  The owner of
  * a schema can drop the source too, and the cause could quote values of its rows.
  */
-static _Noreturn void
+[[noreturn]] static void
 throw_unwritten(const Mirror *mirror, const ErrorData *cause)
 {
 	const char *target = get_rel_name(mirror->target);

@@ -303,7 +303,7 @@ lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
 
 /* ---- restoring ---- */
 
-static _Noreturn void
+[[noreturn]] static void
 throw_mismatch(void)
 {
 	ereport(ERROR,

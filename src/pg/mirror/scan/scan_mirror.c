@@ -317,7 +317,7 @@ divide_rows(LakeScan *scan)
 }
 
 /* Raises 40001 for a scan whose snapshot is too old for the mirror. */
-static _Noreturn void
+[[noreturn]] static void
 throw_outdated(const Mirror *mirror, const char *detail)
 {
 	ereport(ERROR,

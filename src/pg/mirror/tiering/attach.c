@@ -244,7 +244,7 @@ attach_resume(Mirror *mirror)
 /* ---- lake.attach_mirror() ---- */
 
 /* Raises 55000 for lake.attach_mirror(). */
-static _Noreturn void
+[[noreturn]] static void
 refuse(const Mirror *mirror, const char *detail, const char *hint)
 {
 	ereport(ERROR,

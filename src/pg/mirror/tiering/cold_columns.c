@@ -48,7 +48,7 @@
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
-static _Noreturn void
+[[noreturn]] static void
 refuse_in_copy(const Mirror *mirror)
 {
 	ereport(ERROR,

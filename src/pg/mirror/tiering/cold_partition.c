@@ -111,7 +111,7 @@ has_row(const Mirror *mirror, Oid relid, const char *condition)
 }
 
 /* Raises 55000 for a table whose rows cannot become cold. */
-static _Noreturn void
+[[noreturn]] static void
 refuse(const Departure *self, const char *detail, const char *hint)
 {
 	ereport(ERROR,

@@ -149,7 +149,7 @@ subscription_covers(Oid relid)
 	return worst_feed(lappend_oid(ancestors_of(relid), relid)).state != FEED_NONE;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 reject_combination(const Mirror *mirror, const char *subscription)
 {
 	ereport(ERROR,

@@ -25,7 +25,7 @@ StaticAssertDecl(sizeof CHECK_PREFIX > NAMEDATALEN, "a column could have the nam
  * Raises 55000 for a cold row that a check has found.  is_partial says that the check has left out
  * some conditions.
  */
-static _Noreturn void
+[[noreturn]] static void
 reject_cold_row(Oid source, bool is_partial)
 {
 	ereport(ERROR,
