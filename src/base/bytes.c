@@ -5,6 +5,7 @@
  * byte.
  */
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -27,7 +28,7 @@ buffer_reserve(LakeBuffer *buffer, size_t size)
 	size_t		needed;
 	size_t		capacity = buffer->capacity < 64 ? 64 : buffer->capacity;
 
-	if (__builtin_add_overflow(buffer->len, size, &needed))
+	if (ckd_add(&needed, buffer->len, size))
 		lake_throw(LAKE_ERROR_NO_MEMORY,
 				   "out of memory while adding %zu bytes to a buffer", size);
 	if (needed <= buffer->capacity)

@@ -6,6 +6,7 @@
  */
 #include "base/decimal.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 static const int64_t powers10[19] = {
@@ -147,8 +148,7 @@ shift_exact(LakeInt128 value, int64_t exponent, LakeInt128 *result)
 		return false;
 	if (exponent >= 0)
 	{
-		if (__builtin_mul_overflow(value, decimal_power10((int) exponent),
-								   result))
+		if (ckd_mul(result, value, decimal_power10((int) exponent)))
 			return false;
 	}
 	else

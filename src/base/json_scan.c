@@ -12,6 +12,7 @@
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
+#include <stdckdint.h>
 #endif
 
 /* Bytes in a block.  Bit i of a block's mask describes byte i. */
@@ -403,8 +404,8 @@ json_scan_int64(LakeBytes value, int64_t *result)
 		int			digit = value.data[pos] - '0';
 
 		if (digit < 0 || digit > 9 ||
-			__builtin_mul_overflow(number, 10, &number) ||
-			__builtin_sub_overflow(number, digit, &number))
+			ckd_mul(&number, number, 10) ||
+			ckd_sub(&number, number, digit))
 			return false;
 	}
 	/* The number was accumulated as a negative value to allow INT64_MIN. */

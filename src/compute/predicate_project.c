@@ -8,6 +8,8 @@
  * operator, and bucket preserves only equality. A leaf that cannot be
  * projected becomes TRUE.
  */
+#include <stdckdint.h>
+
 #include "base/decimal.h"
 #include "base/text.h"
 #include "compute/predicate_like.h"
@@ -110,7 +112,7 @@ adjacent_value(const LakeType *type, const LakeValue *value, int step,
 		result->decimal += step;
 		return decimal_fits(result->decimal, DECIMAL_MAX_PRECISION);
 	}
-	if (__builtin_add_overflow(value->i, step, &result->i))
+	if (ckd_add(&result->i, value->i, step))
 		return false;
 	return (type->kind != LAKE_INT && type->kind != LAKE_DATE) ||
 		result->i == (int32_t) result->i;

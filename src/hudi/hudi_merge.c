@@ -10,6 +10,8 @@
  * Blocks of partial updates are the exception.  Their records are assembled, and
  * follow all other parts.
  */
+#include <stdckdint.h>
+
 #include "base/bytes.h"
 #include "base/roaring/bitmap_build.h"
 #include "data/read/task_reader.h"
@@ -328,7 +330,7 @@ read_fragments(Merge *merge)
 static void
 advance_position(Merge *merge, int64_t rows)
 {
-	if (__builtin_add_overflow(merge->position, rows, &merge->position))
+	if (ckd_add(&merge->position, merge->position, rows))
 		lake_throw(LAKE_ERROR_LIMIT, "Hudi file slice has too many rows");
 }
 

@@ -4,6 +4,7 @@
  * Tasks have no row count.  The counts in commits are a writer's statistics, which
  * readers of Hudi do not rely on, so they serve only for estimates.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -129,7 +130,7 @@ hudi_plan_slices(LakeArena *arena, const HudiTable *table, size_t *count)
 static void
 add_bytes(int64_t *sum, int64_t bytes)
 {
-	if (__builtin_add_overflow(*sum, bytes, sum))
+	if (ckd_add(sum, *sum, bytes))
 		lake_throw(LAKE_ERROR_LIMIT, "files of the Hudi table are too large");
 }
 

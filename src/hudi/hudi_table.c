@@ -12,6 +12,7 @@
  * is therefore listed again afterwards, since the newer commits tell which file
  * slices must have existed; see hudi_slice.c.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -173,7 +174,7 @@ snapshot_operation(const HudiSnapshot *snapshot, const HudiCommit *commit)
 static void
 add_count(int64_t *sum, int64_t count)
 {
-	if (__builtin_add_overflow(*sum, count, sum))
+	if (ckd_add(sum, *sum, count))
 		*sum = INT64_MAX;
 }
 

@@ -9,6 +9,7 @@
  * Copying a table resets the modification times.  A copied file can suggest an
  * offset by chance, so an adjacent commit has to confirm it.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -31,8 +32,7 @@ observed_offset(const HudiAction *commit)
 	int64_t		difference;
 	int64_t		hours;
 
-	if (__builtin_sub_overflow(hudi_instant_time(commit->completed), commit->written_ms,
-							   &difference) ||
+	if (ckd_sub(&difference, hudi_instant_time(commit->completed), commit->written_ms) ||
 		difference < HUDI_MIN_ZONE_OFFSET - ZONE_TOLERANCE ||
 		difference > HUDI_MAX_ZONE_OFFSET + ZONE_TOLERANCE)
 		return NO_OFFSET;

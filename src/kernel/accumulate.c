@@ -5,6 +5,7 @@
  * returns false.  A state that would overflow is left as it is, unless that is an error.
  */
 #include <math.h>
+#include <stdckdint.h>
 
 #include "kernel/accumulate.h"
 #include "kernel/packed_decimal.h"
@@ -88,7 +89,7 @@ STEP
 add_decimals(Word sum, Word value, Word *result)
 {
 	if (__builtin_expect((uint8_t) (sum | 1) == (uint8_t) value, 1))
-		return !__builtin_add_overflow(sum & ~PACKED_TAG_MASK, value, result);
+		return !ckd_add(result, sum & ~PACKED_TAG_MASK, value);
 	return packed_add(sum, value, result) ||
 		(sum == 0 && packed_is_valid(value) && keep(result, value));
 }

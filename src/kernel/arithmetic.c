@@ -3,6 +3,7 @@
  */
 #include <float.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "kernel/arithmetic.h"
@@ -153,8 +154,8 @@ kernel_divide_rounded(const Word *a, const Word *b, int scale, Rounding mode, Wo
 			int64_t		n;
 			int64_t		d;
 
-			if (__builtin_mul_overflow(packed_value(a[i]), b[i] < 0 ? -a_factor : a_factor, &n) ||
-				__builtin_mul_overflow(llabs(packed_value(b[i])), b_factor, &d) ||
+			if (ckd_mul(&n, packed_value(a[i]), b[i] < 0 ? -a_factor : a_factor) ||
+				ckd_mul(&d, llabs(packed_value(b[i])), b_factor) ||
 				!is_short(n) || d == 0)
 				return i;
 			result[i] = packed_make(divide_rounded(n, d, mode), scale);
@@ -185,9 +186,9 @@ DEFINE_KERNEL(int32_from_decimal, set_rounded(&r, a, 0, ROUND_HALF_AWAY) &&
 DEFINE_KERNEL(int32_negate, a != INT32_MIN && set(&r, (Word) -(uint64_t) a))
 DEFINE_KERNEL(int32_abs, a > INT32_MIN && set(&r, llabs(a)))
 
-DEFINE_KERNEL(int64_add, !__builtin_add_overflow(a, b, &r))
-DEFINE_KERNEL(int64_subtract, !__builtin_sub_overflow(a, b, &r))
-DEFINE_KERNEL(int64_multiply, !__builtin_mul_overflow(a, b, &r))
+DEFINE_KERNEL(int64_add, !ckd_add(&r, a, b))
+DEFINE_KERNEL(int64_subtract, !ckd_sub(&r, a, b))
+DEFINE_KERNEL(int64_multiply, !ckd_mul(&r, a, b))
 DEFINE_KERNEL(int64_divide, b != 0 && b != -1 && set(&r, divide(a, b)))
 DEFINE_KERNEL(int64_modulo, b != 0 && b != -1 && set(&r, a - divide(a, b) * b))
 DEFINE_KERNEL(int64_from_integer, set(&r, a))
@@ -248,9 +249,9 @@ compute_uniform(KernelOp op, const Word *left, const Word *right, Word *result, 
 		Word		b = right[i] ^ right_tag;
 
 		if (((a | b) & PACKED_TAG_MASK) != 0 ||
-			(op == KERNEL_MULTIPLY ? __builtin_mul_overflow(a, packed_value(b), &a) :
-			 __builtin_mul_overflow(a, left_unit, &a) ||
-			 __builtin_mul_overflow(b, right_unit, &b) || __builtin_add_overflow(a, b, &a)))
+			(op == KERNEL_MULTIPLY ? ckd_mul(&a, a, packed_value(b)) :
+			 ckd_mul(&a, a, left_unit) ||
+			 ckd_mul(&b, b, right_unit) || ckd_add(&a, a, b)))
 			break;
 		result[i] = a | tag;
 	}

@@ -12,6 +12,8 @@
 #ifndef LAKE_PACKED_DECIMAL_H
 #define LAKE_PACKED_DECIMAL_H
 
+#include <stdckdint.h>
+
 #include "kernel/word.h"
 
 #define PACKED_MAX_DIGITS	16
@@ -88,7 +90,7 @@ packed_rescale(Word *word, int scale)
 	Word		result;
 
 	if ((unsigned) digits > PACKED_MAX_DIGITS ||
-		__builtin_mul_overflow(*word & ~PACKED_TAG_MASK, packed_power(digits), &result))
+		ckd_mul(&result, *word & ~PACKED_TAG_MASK, packed_power(digits)))
 		return false;
 	*word = result | packed_make(0, scale);
 	return true;
@@ -110,13 +112,13 @@ packed_align(Word *a, Word *b)
 static inline bool
 packed_add(Word a, Word b, Word *result)
 {
-	return packed_align(&a, &b) && !__builtin_add_overflow(a, b & ~PACKED_TAG_MASK, result);
+	return packed_align(&a, &b) && !ckd_add(result, a, b & ~PACKED_TAG_MASK);
 }
 
 static inline bool
 packed_subtract(Word a, Word b, Word *result)
 {
-	return packed_align(&a, &b) && !__builtin_sub_overflow(a, b & ~PACKED_TAG_MASK, result);
+	return packed_align(&a, &b) && !ckd_sub(result, a, b & ~PACKED_TAG_MASK);
 }
 
 static inline bool
@@ -126,7 +128,7 @@ packed_multiply(Word a, Word b, Word *result)
 	Word		product;
 
 	if (!packed_is_valid(a & b) || scale > PACKED_MAX_SCALE ||
-		__builtin_mul_overflow(a & ~PACKED_TAG_MASK, packed_value(b), &product))
+		ckd_mul(&product, a & ~PACKED_TAG_MASK, packed_value(b)))
 		return false;
 	*result = product | packed_make(0, scale);
 	return true;

@@ -7,6 +7,8 @@
 #ifndef LAKE_WIDE_DECIMAL_H
 #define LAKE_WIDE_DECIMAL_H
 
+#include <stdckdint.h>
+
 #include "kernel/packed_decimal.h"
 
 /* value / 10^scale */
@@ -114,7 +116,7 @@ wide_multiply(const WideDecimal *a, const WideDecimal *b, WideDecimal *result)
 	 */
 	if (wide_fits(a->value, 80) && wide_fits(b->value, 46))
 		product = a->value * b->value;
-	else if (__builtin_mul_overflow(a->value, b->value, &product))
+	else if (ckd_mul(&product, a->value, b->value))
 		return false;
 	return wide_set(result, product, a->scale + b->scale);
 }

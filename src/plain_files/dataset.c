@@ -11,6 +11,7 @@
  * The ETag, if there is one, directly follows the location.
  * The handle's location is the user's, followed by "#" and a hash of the files.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -133,7 +134,7 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 		lake_array_append(&versions, version);
 		lake_array_append(&tasks, task);
 		if (task.size < 0 ||
-			__builtin_add_overflow(snapshot->total_size, task.size, &snapshot->total_size))
+			ckd_add(&snapshot->total_size, snapshot->total_size, task.size))
 			lake_throw(LAKE_ERROR_LIMIT, "file \"%s\" is too large", task.path);
 		if (modified_ms > snapshot->timestamp_ms)
 			snapshot->timestamp_ms = modified_ms;

@@ -1,6 +1,8 @@
 /*
  * Reading the footers of many Parquet files.
  */
+#include <stdckdint.h>
+
 #include "data/read/task_reader.h"
 #include "io/file.h"
 #include "io/prefetch.h"
@@ -100,7 +102,7 @@ footers_count_rows(LakeArena *arena, ObjectStore *store, const ScanPlan *plan)
 	copy->rows_planned = 0;
 	for (int i = 0; i < plan->task_count; i++)
 	{
-		if (__builtin_add_overflow(copy->rows_planned, tasks[i].record_count, &copy->rows_planned))
+		if (ckd_add(&copy->rows_planned, copy->rows_planned, tasks[i].record_count))
 			lake_throw(LAKE_ERROR_LIMIT, "table has too many rows");
 	}
 	return copy;

@@ -1,6 +1,7 @@
 /*
  * Ancestry, time lookups and other history queries, built on HistoryOps.
  */
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -185,8 +186,8 @@ snapshot_parse_id(LakeBytes value, int64_t *id)
 		uint8_t		c = value.data[i];
 
 		if (c < '0' || c > '9' ||
-			__builtin_mul_overflow(wrapped, 10, &wrapped) ||
-			__builtin_add_overflow(wrapped, (uint64_t) (c - '0'), &wrapped))
+			ckd_mul(&wrapped, wrapped, 10) ||
+			ckd_add(&wrapped, wrapped, (uint64_t) (c - '0')))
 			return false;
 	}
 	memcpy(id, &wrapped, sizeof *id);

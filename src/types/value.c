@@ -4,6 +4,7 @@
  */
 #include <inttypes.h>
 #include <math.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -115,7 +116,7 @@ integer_from_bound(const LakeType *type, LakeBytes bytes, LakeValue *value)
 		return true;
 	if (type->kind == LAKE_TIMESTAMP_NS)
 		day *= 1000;
-	return !__builtin_mul_overflow(value->i, day, &value->i);
+	return !ckd_mul(&value->i, value->i, day);
 }
 
 static double

@@ -9,6 +9,7 @@
  *
  * Input: a metadata JSON file.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -163,8 +164,7 @@ resolve_times(LakeArena *arena, const LakeTable *table)
 		LakeSelector selector = {.kind = LAKE_SELECT_TIME};
 		LakeVersion version;
 
-		if (__builtin_mul_overflow(log[i].timestamp_ms, 1000,
-								   &selector.time_us))
+		if (ckd_mul(&selector.time_us, log[i].timestamp_ms, 1000))
 			continue;
 		version = iceberg_format.resolve(arena, table, NULL, &selector);
 		require(version.snapshot != NULL && version.schema != NULL);

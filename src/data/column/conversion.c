@@ -8,6 +8,7 @@
  *
  * Iceberg spec, "Schema Evolution", "Parquet".
  */
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -177,14 +178,14 @@ rescale_narrow(const Conversion *conversion, LakeInt128 in, int64_t *out)
 static inline ConversionFailure
 scale_int(const Conversion *conversion, int32_t in, int64_t *out)
 {
-	return __builtin_mul_overflow(in, conversion->factor, out) ?
+	return ckd_mul(out, in, conversion->factor) ?
 		CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
 static inline ConversionFailure
 scale_long(const Conversion *conversion, int64_t in, int64_t *out)
 {
-	return __builtin_mul_overflow(in, conversion->factor, out) ?
+	return ckd_mul(out, in, conversion->factor) ?
 		CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
@@ -222,8 +223,8 @@ int96_micros(const Conversion *conversion, LakeBytes in, int64_t *out)
 	*out = 0;
 	if (read_int96(in, &days, &nanos) != CONVERSION_OK)
 		return CONVERSION_WRONG_LENGTH;
-	if (__builtin_mul_overflow(days, MICROS_PER_DAY, out) ||
-		__builtin_add_overflow(*out, bits_floor_div(nanos, 1000), out))
+	if (ckd_mul(out, days, MICROS_PER_DAY) ||
+		ckd_add(out, *out, bits_floor_div(nanos, 1000)))
 		return CONVERSION_OUT_OF_RANGE;
 	return conversion->truncate || nanos % 1000 == 0 ? CONVERSION_OK :
 		CONVERSION_LOSES_NANOSECONDS;
@@ -239,8 +240,8 @@ int96_nanos(const Conversion *conversion, LakeBytes in, int64_t *out)
 	*out = 0;
 	if (read_int96(in, &days, &nanos) != CONVERSION_OK)
 		return CONVERSION_WRONG_LENGTH;
-	return __builtin_mul_overflow(days, NANOS_PER_DAY, out) ||
-		__builtin_add_overflow(*out, nanos, out) ? CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
+	return ckd_mul(out, days, NANOS_PER_DAY) ||
+		ckd_add(out, *out, nanos) ? CONVERSION_OUT_OF_RANGE : CONVERSION_OK;
 }
 
 static inline ConversionFailure

@@ -17,6 +17,7 @@
 #include "types/batch.h"
 #include "types/value.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 static void
@@ -279,11 +280,10 @@ number_bounds(const ReaderColumn *column, int64_t first_row,
 	int64_t		upper;
 
 	bounds->null_count = 0;
-	if (__builtin_mul_overflow(first_row, column->step, &lower) ||
-		__builtin_add_overflow(lower, column->first_number, &lower) ||
-		__builtin_mul_overflow(bounds->value_count - 1, column->step,
-							   &upper) ||
-		__builtin_add_overflow(lower, upper, &upper))
+	if (ckd_mul(&lower, first_row, column->step) ||
+		ckd_add(&lower, lower, column->first_number) ||
+		ckd_mul(&upper, bounds->value_count - 1, column->step) ||
+		ckd_add(&upper, lower, upper))
 		return;
 	bounds->has_lower = bounds->has_upper = true;
 	bounds->lower.i = lower;

@@ -7,6 +7,8 @@
  * group is kept if rewriting it is worthwhile.  Unless rewrite-all is set,
  * repeated rewrites of an idle table must arrive at an empty plan.
  */
+#include <stdckdint.h>
+
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/key_set.h"
@@ -50,7 +52,7 @@ typedef struct GroupPlanner
 static int64_t
 add_bytes(int64_t total, int64_t size)
 {
-	return __builtin_add_overflow(total, size, &total) ? INT64_MAX : total;
+	return ckd_add(&total, total, size) ? INT64_MAX : total;
 }
 
 static int

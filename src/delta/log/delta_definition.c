@@ -1,6 +1,7 @@
 /*
  * Parsing the protocol and metaData actions of a Delta table.
  */
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -329,7 +330,7 @@ delta_parse_value(LakeArena *arena, const LakeType *type, LakeBytes text, LakeVa
 		text_parse_date((const char *) text.data, text.len, &days))
 	{
 		*value = (LakeValue) {0};
-		return !__builtin_mul_overflow(days, MICROS_PER_DAY, &value->i);
+		return !ckd_mul(&value->i, days, MICROS_PER_DAY);
 	}
 	/* Some writers mark timestamps without a time zone as UTC. */
 	if (type->kind == LAKE_TIMESTAMP && text.len > 0 && text.data[text.len - 1] == 'Z')

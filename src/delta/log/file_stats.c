@@ -8,6 +8,7 @@
  */
 #include <float.h>
 #include <math.h>
+#include <stdckdint.h>
 
 #include "base/json_scan.h"
 #include "base/json_token.h"
@@ -69,7 +70,7 @@ widen_bound(const DeltaDefinition *definition, LakeArena *scratch, int column, b
 			error = type->kind == LAKE_TIMESTAMPTZ && value->i < FIRST_WHOLE_OFFSET ? 60000000 :
 				999;
 			return value->i >= LEGACY_FIRST_SAFE_MICROSECOND &&
-				!__builtin_add_overflow(value->i, is_upper ? error : -error, &value->i);
+				!ckd_add(&value->i, value->i, is_upper ? error : -error);
 		case LAKE_DECIMAL:
 			/* Some writers convert them to doubles. */
 			error = (value->decimal < 0 ? -value->decimal : value->decimal) / EXACT_DOUBLES;

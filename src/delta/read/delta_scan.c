@@ -4,6 +4,7 @@
  * All of this works on a version's list of files in memory; see delta_with_files().
  */
 #include <math.h>
+#include <stdckdint.h>
 
 #include "base/sort.h"
 #include "delta/log/file_stats.h"
@@ -197,7 +198,7 @@ plan_version(LakeArena *arena, const DeltaTable *table, const Predicate *predica
 			plan->delete_files += task.delete_count;
 			plan->bytes_planned += file->size;
 			if (plan->rows_planned < 0 || file->record_count < 0 ||
-				__builtin_add_overflow(plan->rows_planned, file->record_count, &plan->rows_planned))
+				ckd_add(&plan->rows_planned, plan->rows_planned, file->record_count))
 				plan->rows_planned = -1;
 		}
 	}

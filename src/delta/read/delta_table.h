@@ -4,6 +4,8 @@
 #ifndef LAKE_DELTA_TABLE_H
 #define LAKE_DELTA_TABLE_H
 
+#include <stdckdint.h>
+
 #include "delta/log/delta_definition.h"
 #include "delta/log/log_replay.h"
 #include "table/format.h"
@@ -133,7 +135,7 @@ extern LakeBytes commit_info_member(LakeBytes info, const char *key);
 static inline void
 delta_add_total(int64_t *total, int64_t amount)
 {
-	if (*total >= 0 && (amount < 0 || __builtin_add_overflow(*total, amount, total)))
+	if (*total >= 0 && (amount < 0 || ckd_add(total, *total, amount)))
 		*total = -1;
 }
 

@@ -21,6 +21,7 @@
 #include "table/stored_keys.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 typedef enum CounterKind
@@ -108,7 +109,7 @@ count(Counters *to, CounterKind kind, Direction direction, int64_t number)
 	int64_t    *counter = &to->counts[kind][direction];
 
 	/* Ignore unknown or negative values, and saturate on overflow. */
-	if (number > 0 && __builtin_add_overflow(*counter, number, counter))
+	if (number > 0 && ckd_add(counter, *counter, number))
 		*counter = INT64_MAX;
 }
 
@@ -372,8 +373,8 @@ put_totals(LakeBuffer *pairs, const SnapshotSummary *summary,
 
 		if (counters[i].total != NULL &&
 			parent_total(parent, counters[i].total, &total) &&
-			!__builtin_add_overflow(total, change[ADDED], &total) &&
-			!__builtin_sub_overflow(total, change[REMOVED], &total) &&
+			!ckd_add(&total, total, change[ADDED]) &&
+			!ckd_sub(&total, total, change[REMOVED]) &&
 			total >= 0)
 			put_number(pairs, counters[i].total, total);
 	}

@@ -1,6 +1,7 @@
 /*
  * Inferring what another engine's commit did from its file names and the table's logs.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "data/conflict/transaction_record.h"
@@ -62,7 +63,7 @@ iceberg_count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *stor
 		lake_check_interrupts();
 		if (suffix == NULL || strncmp(name, "00000-", 6) != 0 ||
 			strcmp(name + 6 + strspn(name + 6, "0123456789"), suffix) != 0 ||
-			task->record_count < 0 || __builtin_add_overflow(count, task->record_count, &count))
+			task->record_count < 0 || ckd_add(&count, count, task->record_count))
 			return COPIED_UNKNOWN;
 	}
 	return count;

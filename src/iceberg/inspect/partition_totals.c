@@ -4,6 +4,8 @@
  * Manifests are read one at a time and without column metrics, so memory use
  * depends on the number of partitions rather than files.
  */
+#include <stdckdint.h>
+
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "iceberg/inspect/partition_totals.h"
@@ -52,7 +54,7 @@ find_partition(TotalsState *state, const EntryIterator *iter)
 static void
 add_checked(int64_t *total, int64_t part, const char *name)
 {
-	if (part != ICEBERG_NONE && __builtin_add_overflow(*total, part, total))
+	if (part != ICEBERG_NONE && ckd_add(total, *total, part))
 		lake_throw(LAKE_ERROR_OUT_OF_RANGE,
 				   "sum of \"%s\" in a partition is out of range", name);
 }

@@ -44,6 +44,7 @@
  *
  * Iceberg spec, "Snapshot Retention Policy".
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -88,7 +89,7 @@ cutoff_time(int64_t now_ms, int64_t age_ms)
 {
 	int64_t		time;
 
-	return __builtin_sub_overflow(now_ms, age_ms, &time) ? INT64_MIN : time;
+	return ckd_sub(&time, now_ms, age_ms) ? INT64_MIN : time;
 }
 
 /*

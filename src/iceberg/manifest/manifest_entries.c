@@ -8,6 +8,8 @@
  * Iceberg spec, "Manifests", "Sequence Number Inheritance", "First Row ID
  * Inheritance".
  */
+#include <stdckdint.h>
+
 #include "avro/avro.h"
 #include "base/sort.h"
 #include "iceberg/manifest/avro_field.h"
@@ -270,8 +272,7 @@ inherit_first_row_id(EntryIterator *iter)
 		return row_id;
 	row_id = iter->next_row_id;
 	if (iter->entry.record_count < 0 ||
-		__builtin_add_overflow(row_id, iter->entry.record_count,
-							   &iter->next_row_id))
+		ckd_add(&iter->next_row_id, row_id, iter->entry.record_count))
 		entry_throw(&iter->entry, field_info[FIELD_RECORD_COUNT].name,
 					"is invalid for assigning row ids");
 	return row_id;

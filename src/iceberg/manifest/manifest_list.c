@@ -6,6 +6,7 @@
  * up by ID, because older writers used different names.  Fields that v1 lacks
  * take their default values.  Parsed lists are kept in the store's cache.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "avro/avro.h"
@@ -130,7 +131,7 @@ sum_counts(int64_t a, int64_t b)
 {
 	int64_t		sum;
 
-	if (a < 0 || b < 0 || __builtin_add_overflow(a, b, &sum))
+	if (a < 0 || b < 0 || ckd_add(&sum, a, b))
 		return -1;
 	return sum;
 }

@@ -11,6 +11,7 @@
  *
  * See Iceberg spec, "Manifest Lists" and "First Row ID Assignment".
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "avro/avro_reader.h"
@@ -129,7 +130,7 @@ read_live_rows(LakeArena *arena, ObjectStore *store, AvroReader *avro, const Man
 		int64_t		rows = entry->record_count == ICEBERG_NONE ? 0 :
 			entry->record_count;
 
-		if (rows < 0 || __builtin_add_overflow(total, rows, &total))
+		if (rows < 0 || ckd_add(&total, total, rows))
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "\"record_count\" of a live file is %lld",
 					   (long long) rows);
@@ -174,8 +175,7 @@ static void
 assign_row_ids(ListWriter *list, ManifestFile *row)
 {
 	row->first_row_id = list->next_row_id;
-	if (__builtin_add_overflow(list->next_row_id, row->live_rows,
-							   &list->next_row_id))
+	if (ckd_add(&list->next_row_id, list->next_row_id, row->live_rows))
 		lake_throw(LAKE_ERROR_LIMIT, "table has run out of row ids");
 }
 

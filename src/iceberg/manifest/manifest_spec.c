@@ -6,6 +6,7 @@
  * the table metadata.  Old writers can omit either, in which case we use the
  * manifest's header.  See Iceberg spec, "Manifests" and "Partition Specs".
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/json_scan.h"
@@ -184,8 +185,7 @@ manifest_spec_slot(const ManifestSpec *spec, const AvroSlot *slots, int field)
 	if (stored->units_per_day == 0 || slot->kind != AVRO_INT)
 		return slot->kind == AVRO_NULL ? NULL : slot;
 	stored->promoted.kind = AVRO_INT;
-	if (__builtin_mul_overflow(slot->i, stored->units_per_day,
-							   &stored->promoted.i))
+	if (ckd_mul(&stored->promoted.i, slot->i, stored->units_per_day))
 		lake_throw(LAKE_ERROR_DATETIME,
 				   "date of partition field \"%s\" is out of range for timestamp",
 				   spec->spec->fields[field].name);

@@ -9,6 +9,7 @@
  *
  * See Iceberg spec, "Manifests" and "Sequence Number Inheritance".
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "avro/avro_writer.h"
@@ -254,7 +255,7 @@ add_rows(int64_t *rows, const IcebergEntry *entry)
 {
 	/* Imported files can have a count of -1, meaning unknown. */
 	if (entry->record_count > 0 &&
-		__builtin_add_overflow(*rows, entry->record_count, rows))
+		ckd_add(rows, *rows, entry->record_count))
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "the files of a manifest have more than %lld rows",
 				   (long long) INT64_MAX);
@@ -589,8 +590,7 @@ manifest_writer_finish(ManifestWriter *writer)
 	file->length = (int64_t) lake_output_size(writer->output);
 	lake_assert(file->length > 0 && file->added_files >= 0 && file->existing_files >= 0);
 	file->live_files = file->added_files + file->existing_files;
-	if (__builtin_add_overflow(file->added_rows, file->existing_rows,
-							   &file->live_rows))
+	if (ckd_add(&file->live_rows, file->added_rows, file->existing_rows))
 		file->live_rows = -1;
 	file->has_summaries = true;
 	file->summary_count = writer->spec->field_count;

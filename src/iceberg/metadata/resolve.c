@@ -10,6 +10,7 @@
  *
  * See Iceberg spec, "Snapshot References" and "Point in Time Reads".
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -42,7 +43,7 @@ time_text(LakeArena *arena, int64_t milliseconds)
 {
 	LakeValue	value = {.is_null = false};
 
-	if (__builtin_mul_overflow(milliseconds, 1000, &value.i))
+	if (ckd_mul(&value.i, milliseconds, 1000))
 		return lake_printf(arena, "%lld ms", (long long) milliseconds);
 	return lake_value_text(arena, &time_type, &value);
 }

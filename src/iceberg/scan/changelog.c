@@ -10,6 +10,7 @@
  * both snapshots share.  In that case we must also plan the shared manifests,
  * but only for the partitions of those delete files.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -172,7 +173,7 @@ plan_side(const Comparison *comparison, const Side *side)
 		tasks[i] = i < plan.task_count ? plan.tasks[i] : shared->tasks[i - plan.task_count];
 	plan.tasks = tasks;
 	plan.task_count += shared->task_count;
-	if (__builtin_add_overflow(plan.rows_deleted, shared->rows_deleted, &plan.rows_deleted))
+	if (ckd_add(&plan.rows_deleted, plan.rows_deleted, shared->rows_deleted))
 		plan.rows_deleted = INT64_MAX;
 	return plan;
 }

@@ -12,6 +12,7 @@
  * For the same reason, an inconsistent entry raises an error instead of being
  * ignored.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/bytes_map.h"
@@ -368,8 +369,7 @@ count_in_plan(DeleteEntry *entry, ScanPlan *plan)
 	if (entry->file.kind == DELETE_EQUALITY)
 		plan->has_equality_deletes = true;
 	else if (count > 0 &&
-			 __builtin_add_overflow(plan->rows_deleted, count,
-									&plan->rows_deleted))
+			 ckd_add(&plan->rows_deleted, plan->rows_deleted, count))
 		plan->rows_deleted = INT64_MAX;
 }
 

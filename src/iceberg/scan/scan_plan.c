@@ -11,6 +11,7 @@
  * If the remaining manifests would exceed the cache, we first drop those in which
  * no file's bounds match, using their much smaller indexes (manifest_cache.c).
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/bytes_map.h"
@@ -484,10 +485,10 @@ finish_task(Planner *planner, ScanTask *task, const ManifestTuple *tuple)
 	/* delete_index_attach() has already thrown if the number was needed. */
 	if (task->sequence_number < 0)
 		task->sequence_number = 0;
-	if (__builtin_add_overflow(plan->bytes_planned, task->size, &plan->bytes_planned))
+	if (ckd_add(&plan->bytes_planned, plan->bytes_planned, task->size))
 		plan->bytes_planned = INT64_MAX;
 	if (task->record_count < 0 || plan->rows_planned < 0 ||
-		__builtin_add_overflow(plan->rows_planned, task->record_count, &plan->rows_planned))
+		ckd_add(&plan->rows_planned, plan->rows_planned, task->record_count))
 		plan->rows_planned = -1;
 }
 

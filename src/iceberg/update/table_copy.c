@@ -4,6 +4,7 @@
  * A clone's first snapshot has the source's manifest list, so no file is read or written.  The
  * manifests refer to fields, partition specs and sort orders by id, so all of those are kept.
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/random.h"
@@ -154,7 +155,7 @@ copy_snapshot(TableUpdates *updates, const LakeTable *table, ObjectStore *store,
 
 	if (snapshot.manifest_list == NULL)
 		throw_obsolete("manifest-list");
-	if (__builtin_add_overflow(table->next_row_id, CLONE_ROW_ID_GAP, &snapshot.first_row_id))
+	if (ckd_add(&snapshot.first_row_id, table->next_row_id, CLONE_ROW_ID_GAP))
 		lake_throw(LAKE_ERROR_LIMIT, "the table has no row ids left for a clone");
 	copy_totals(arena, original, &snapshot);
 	updates_restore_snapshot(updates, table, &snapshot);

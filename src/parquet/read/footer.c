@@ -8,6 +8,7 @@
  *
  * Parquet format: README.md, "File format"; parquet.thrift.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -218,7 +219,7 @@ read_row_groups(LakeArena *arena, ByteCursor *cursor,
 		lake_check_interrupts();
 		read_row_group(arena, cursor, file, group);
 		group->first_row = rows;
-		if (__builtin_add_overflow(rows, group->rows, &rows))
+		if (ckd_add(&rows, rows, group->rows))
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "row groups have more than 2^63 rows in total");
 	}

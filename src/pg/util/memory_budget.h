@@ -4,6 +4,8 @@
 #ifndef LAKE_MEMORY_BUDGET_H
 #define LAKE_MEMORY_BUDGET_H
 
+#include <stdckdint.h>
+
 #include "utils/memutils.h"
 
 /* The value of lakefdw.max_file_memory */
@@ -22,8 +24,7 @@ extern const char memory_budget_ident[];
 static inline bool
 memory_budget_is_due(Size size)
 {
-	return __builtin_sub_overflow(memory_budget_credit, size | MEMORY_BUDGET_OVERHEAD,
-								  &memory_budget_credit);
+	return ckd_sub(&memory_budget_credit, memory_budget_credit, size | MEMORY_BUDGET_OVERHEAD);
 }
 
 /*

@@ -9,6 +9,8 @@
  */
 #include "postgres.h"
 
+#include <stdckdint.h>
+
 #include "access/xact.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -310,7 +312,7 @@ lake_alloc_array(LakeArena *arena, size_t count, size_t size)
 {
 	size_t		total;
 
-	if (__builtin_mul_overflow(count, size, &total))
+	if (ckd_mul(&total, count, size))
 		throw_over_budget();
 	return lake_alloc(arena, total);
 }

@@ -18,6 +18,7 @@
 #include "table/lineage/history_view.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 /* Per-snapshot working state for sorting. */
@@ -324,8 +325,8 @@ add_count(int64_t *total, int64_t count, int factor)
 	if (factor == 0 || *total == COUNT_UNKNOWN)
 		return;
 	if (count == COUNT_UNKNOWN ||
-		(factor > 0 ? __builtin_add_overflow(*total, count, total) :
-		 __builtin_sub_overflow(*total, count, total)))
+		(factor > 0 ? ckd_add(total, *total, count) :
+		 ckd_sub(total, *total, count)))
 		*total = COUNT_UNKNOWN;
 }
 

@@ -1,6 +1,7 @@
 /*
  * Writing and reading the summary entries that describe a commit's copies and updates.
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -142,7 +143,7 @@ count_minimum(const char *new_records, const ChangePlan *plan)
 	{
 		const ScanTask *task = plan->files[i].task;
 
-		if (task->delete_count > 0 || __builtin_add_overflow(count, task->record_count, &count))
+		if (task->delete_count > 0 || ckd_add(&count, count, task->record_count))
 			return COPIED_UNKNOWN;
 	}
 	return count > 0 ? count : COPIED_UNKNOWN;

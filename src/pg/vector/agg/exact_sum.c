@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #include "libpq/pqformat.h"
 #include "utils/fmgrprotos.h"
@@ -249,8 +250,7 @@ integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, W
 		value = variance.value;
 		for (int zeros = variance.scale; zeros > 0; zeros -= PACKED_MAX_DIGITS)
 		{
-			if (__builtin_mul_overflow(value,
-									   packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value) ||
+			if (ckd_mul(&value, value, packed_power(Min(zeros, PACKED_MAX_DIGITS))) ||
 				value >> 126 != 0)
 				return false;
 		}

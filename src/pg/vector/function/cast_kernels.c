@@ -5,6 +5,7 @@
 
 #include <float.h>
 #include <math.h>
+#include <stdckdint.h>
 
 #include "utils/builtins.h"
 
@@ -116,7 +117,7 @@ compute_bucket(FunctionKernel *kernel, const Word *args, Word *result)
 	if (offset < 0 || offset >= width)
 		return kernel_return(offset < 0 ? 0 : args[3] + 1, result);
 	/* Some servers round the quotient; see kernel_divide_rounded(). */
-	if (__builtin_mul_overflow(packed_value(offset), args[3], &product) ||
+	if (ckd_mul(&product, packed_value(offset), args[3]) ||
 		product >= EXACT_DOUBLE_LIMIT)
 		return ROW_DECLINED;
 	return kernel_return(divide_short(product, packed_value(width)) + 1, result);

@@ -10,6 +10,7 @@
 #include "postgres.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 #include "catalog/pg_aggregate.h"
 #include "catalog/pg_type.h"
@@ -236,7 +237,7 @@ add_words(FrameAggregate *self, const WordColumn *column, uint32 first, uint32 e
 		if (self->kind != WINDOW_COUNT &&
 			!(self->kind >= WINDOW_MIN ? add_extreme(self, value) :
 			  self->is_decimal ? add_decimal(self, value) :
-			  !__builtin_add_overflow(self->state.value, value, &self->state.value)))
+			  !ckd_add(&self->state.value, self->state.value, value)))
 			return false;
 		self->state.count++;
 	}
@@ -260,7 +261,7 @@ remove_word(FrameAggregate *self, Word value)
 	if (self->kind >= WINDOW_MIN)
 		return (!self->is_decimal || packed_align(&old, &value)) && old != value;
 	if (!self->is_decimal)
-		return !__builtin_sub_overflow(old, value, &self->state.value);
+		return !ckd_sub(&self->state.value, old, value);
 	return (packed_scale(value) < packed_scale(old) || --self->scale_count > 0) &&
 		packed_subtract(old, value, &self->state.value);
 }
