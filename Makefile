@@ -112,6 +112,12 @@ clean:
 	rm -rf $(EXTRA_CLEAN)
 endif
 
+# The source is C23, which the gcc of Debian 12 does not know.  "make deps" installs CLANG there.
+CLANG = clang-22
+ifeq ($(shell $(CC) -std=c23 -E -x c /dev/null >/dev/null 2>&1 && echo yes),)
+CC = $(CLANG)
+endif
+
 .PHONY: core deps deb dist docs install-gateway uninstall-gateway remove-obsolete FORCE
 
 core: $(CORE_LIBRARY)

@@ -134,7 +134,7 @@ typedefs: indent-deps
 
 # ---- the static analyzer ----
 
-ANALYZER ?= clang
+ANALYZER ?= $(CLANG)
 ANALYZER_REPORTS = $(ALL_SOURCES:src/%.c=$(BUILD)/analyzer/%.txt)
 # With assertions, the analyzer knows the invariants.  It explores a ninth of its default number of
 # states for each function, to save time.
@@ -150,7 +150,7 @@ analyze: $(ANALYZER_REPORTS)
 	@python3 test/lint/analyzer.py $(BUILD)/analyzer
 
 analyzer-deps:
-	@test/support/deps.sh clang python3
+	@test/support/deps.sh $(CLANG) python3
 
 # The analyzer writes no dependency file, so the preprocessor does.
 $(BUILD)/analyzer/%.txt: src/%.c | analyzer-deps

@@ -27,7 +27,7 @@ jobs:
         include:
           - {postgres: 15, compiler: gcc, suites: all}
           - {postgres: 18, compiler: gcc, suites: regress isolation canary tap}
-          - {postgres: 18, compiler: clang}
+          - {postgres: 18, compiler: clang-22}
     container:
       image: postgres:${{ matrix.postgres }}-bookworm
       # The crash tests wait for killed processes to be reaped, and several servers share /dev/shm.

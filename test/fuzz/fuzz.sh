@@ -9,7 +9,8 @@ cd "$(dirname "$0")/../.."
 target=${1:?name a harness, e.g. avro}
 seconds=${2:-60}
 
-make -s -j"$(nproc)" BUILD=build-fuzz CC=clang LAKE_ASSERTIONS=1 \
+test/support/deps.sh clang-22 libclang-rt-22-dev
+make -s -j"$(nproc)" BUILD=build-fuzz CC=clang-22 LAKE_ASSERTIONS=1 \
 	CFLAGS_EXTRA="-fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=undefined" \
 	FUZZ_DRIVER=-fsanitize=fuzzer "build-fuzz/fuzz/fuzz_$target"
 mkdir -p "build-fuzz/$target"

@@ -7,7 +7,8 @@ cd "$(dirname "$0")/../.."
 . /etc/os-release
 
 sysroot=${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-arm64-$VERSION_CODENAME
-test/support/deps.sh gcc-aarch64-linux-gnu libc6-dev-arm64-cross mmdebstrap qemu-user >&2
+# Debian 12's cross gcc does not know C23, so it supplies only the linker and run-time files.
+test/support/deps.sh clang-22 gcc-aarch64-linux-gnu libc6-dev-arm64-cross mmdebstrap qemu-user >&2
 if [ ! -f "$sysroot/.complete" ]; then
 	as_root rm -rf "$sysroot"
 	as_root mmdebstrap --quiet --variant=extract --architectures=arm64 \

@@ -26,6 +26,12 @@ packages="gcc libc6-dev libicu-dev libjson-c-dev libzstd-dev liblz4-dev
 	libcurl4-openssl-dev libexpat1-dev libssl-dev libpcre2-dev
 	libmicrohttpd-dev libpq-dev pkgconf $*"
 
+# The Makefile falls back on clang if gcc does not know C23.
+gcc=$(command -v gcc || true)
+if [ -n "$gcc" ] && ! gcc -std=c23 -E -x c /dev/null &>/dev/null; then
+	packages="$packages clang-22 libclang-rt-22-dev"
+fi
+
 # Use the installed server if it is complete: client packages provide pg_config
 # and PGXS without the headers.  Otherwise install the packages of the same
 # version, or of the distribution's default version.
@@ -56,3 +62,6 @@ fi
 # shellcheck disable=SC2086
 retry as_root apt-get install -qq -y --no-install-recommends $packages \
 	${server:-} >/dev/null
+
+# Only now can we tell whether the new gcc will do.
+[ -n "$gcc" ] || exec "$0"
