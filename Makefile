@@ -71,7 +71,7 @@ SERVER_CFLAGS += $(ASSERT_CFLAGS)
 CORE_CFLAGS += $(if $(ASSERT_CFLAGS),-DLAKE_ASSERTIONS)
 # The server's flags and headers may have been configured for gcc.
 SERVER_CFLAGS += $(if $(findstring clang,$(CC)),-Wno-unknown-warning-option \
-	-Wno-ignored-optimization-argument -Wno-ignored-attributes)
+	-Wno-ignored-optimization-argument -Wno-ignored-attributes -Wno-cast-function-type-strict)
 
 # lakefdw-rest works with any server, so it uses the system's libpq instead of PG_CONFIG's.
 PKG_CONFIG ?= pkg-config

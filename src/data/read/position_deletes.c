@@ -48,8 +48,8 @@ static const NameMapping no_names;
 
 /* Name mapping for position delete files without field ids. */
 static MappedName position_names[] = {
-	{"file_path", LAKE_FIELD_DELETE_PATH, &no_names, -1, false},
-	{"pos", LAKE_FIELD_DELETE_POS, &no_names, -1, false},
+	{"file_path", LAKE_FIELD_DELETE_PATH, &no_names, -1, NULL},
+	{"pos", LAKE_FIELD_DELETE_POS, &no_names, -1, NULL},
 };
 
 static const NameMapping position_mapping = {

@@ -22,16 +22,16 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
-/* Raises 55000 for a change of a mirror.  detail is NULL, or a format for the column's name. */
+/* Raises 55000 for a change of a mirror.  detail can be NULL. */
 [[noreturn]] static void
-reject(const TableChange *change, const char *detail, const char *column)
+reject(const TableChange *change, const char *detail)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("cannot change the columns, constraints or parents of mirror \"%s\"",
 				   change->name),
 			detail != NULL ?
-			errdetail_internal(detail, column) : errhint("Change its source instead."));
+			errdetail_internal("%s", detail) : errhint("Change its source instead."));
 }
 
 /* Is a column part of the mirror's key, or its tiering column? */
@@ -98,11 +98,11 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 	{
 		if (mirror->tiering_column != NULL)
 			reject(change,
-				   _("Column \"%s\" cannot be omitted, because cold rows would lose its values."),
-				   old_name);
+				   psprintf(_("Column \"%s\" cannot be omitted, because cold rows would lose its values."),
+							old_name));
 		if (is_identifying(mirror, old_name))
-			reject(change, _("Column \"%s\" cannot be omitted, because it is in the key."),
-				   old_name);
+			reject(change, psprintf(_("Column \"%s\" cannot be omitted, because it is in the key."),
+									old_name));
 	}
 	if (name == NULL)
 		return old_name != NULL;
@@ -111,7 +111,7 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 	keeps_other_options = equal(ddl_with_option(before->options, "lake_type", NULL),
 								ddl_with_option(after->options, "lake_type", NULL));
 	if (!is_plain || !keeps_other_options)
-		reject(change, NULL, NULL);
+		reject(change, NULL);
 
 	/* An old column must stay as it is, and a new one must match the source. */
 	if (old_name != NULL)
@@ -120,15 +120,15 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 	else
 		is_allowed = matches_source(mirror, after);
 	if (!is_allowed)
-		reject(change, NULL, NULL);
+		reject(change, NULL);
 	if (strings_equal(ddl_get_option(before->options, "lake_type"), lake_type))
 		return old_name == NULL;
 	if (is_identifying(mirror, name) || mirror_has_cold_rows(mirror))
 		reject(change,
-			   _("Column \"%s\" must keep its lake type, because it is in the key or has cold values."),
-			   name);
+			   psprintf(_("Column \"%s\" must keep its lake type, because it is in the key or has cold values."),
+						name));
 	if (!column_allows_lake_type(after->type_oid, lake_type))
-		reject(change, _("Column \"%s\" cannot be stored as that type."), name);
+		reject(change, psprintf(_("Column \"%s\" cannot be stored as that type."), name));
 	if (strings_equal(lake_type, "variant"))
 		check_variant(mirror, name);
 	return true;
@@ -144,7 +144,7 @@ own_columns_alter(const TableChange *change, bool adds_constraints)
 		is_changed |= check_column(mirror, change, i);
 	if (adds_constraints || has_superclass(change->relid) ||
 		(is_changed && !equal(change->before.options, change->after.options)))
-		reject(change, NULL, NULL);
+		reject(change, NULL);
 	if (!is_changed)
 		return false;
 	mirror_check_not_nested();
