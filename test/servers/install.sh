@@ -4,25 +4,11 @@ SERVER_CACHE=${SERVER_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-test-server
 
 # provide NAME INSTALLER ARG ...
 #
-# Sets "prefix" to the directory in which NAME is installed, and runs the
-# installer there unless an earlier run completed with the same arguments.
+# Sets "prefix" to the directory in which NAME is installed; see install_once.
 provide()
 {
-	local name=$1
-
-	shift
-	prefix=$SERVER_CACHE/$name
-	mkdir -p "$SERVER_CACHE"
-	(
-		flock 9
-		[ "$(cat "$prefix/.complete" 2>/dev/null)" != "$*" ] || exit 0
-		echo "installing $name in $SERVER_CACHE" >&2
-		rm -rf "$prefix"
-		mkdir "$prefix"
-		cd "$prefix"
-		"$@" >&2
-		echo "$*" >.complete
-	) 9>"$prefix.lock"
+	prefix=$SERVER_CACHE/$1
+	install_once "$prefix" "${@:2}"
 }
 
 # require PROGRAM PACKAGE ...: installs Debian packages if PROGRAM is missing.
@@ -46,19 +32,6 @@ from_debian()
 		dpkg-deb --extract "$archive" .
 		rm "$archive"
 	done
-}
-
-from_conda()
-{
-	command -v micromamba >/dev/null || die "micromamba is required to install $*"
-	retry micromamba create -q -y -p "$PWD/env" --override-channels -c conda-forge "$@"
-}
-
-from_pip()
-{
-	python3 -c 'import ensurepip' 2>/dev/null || "$HERE/../support/deps.sh" python3-venv
-	python3 -m venv .
-	retry bin/pip install --quiet --no-compile "$@"
 }
 
 from_npm()

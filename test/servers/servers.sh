@@ -325,7 +325,8 @@ start_unity()
 
 install_moto()
 {
-	provide moto from_pip 'moto[dynamodb,glue,s3]==5.2.7' flask flask-cors
+	prefix=$SERVER_CACHE/moto
+	python_environment "$prefix" 'moto[dynamodb,glue,s3]==5.2.7' flask flask-cors
 }
 
 start_moto()

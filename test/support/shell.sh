@@ -1,8 +1,10 @@
 # Shell functions shared by the test scripts.  Source this file.
 
+SUPPORT_DIR=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+. "$SUPPORT_DIR/environments.sh"
+
 # The Python scripts share the modules of this folder.
-PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-export PYTHONPATH
+export PYTHONPATH=$SUPPORT_DIR
 
 # Whatever a test script builds has our assertions enabled.
 export LAKE_ASSERTIONS=${LAKE_ASSERTIONS:-1}
@@ -59,7 +61,8 @@ scratch_directory()
 # Prints a TCP port of the loopback interface that is not in use.
 unused_port()
 {
-	python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'
+	"$SUPPORT_DIR/python" -c \
+		'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'
 }
 
 # Runs a command up to four times, with exponential backoff.  Exit status 127
