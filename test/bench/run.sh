@@ -13,8 +13,7 @@ export LAKE_ASSERTIONS=0
 . test/support/deltalake.sh
 . test/interop/hudi_python.sh
 export POSTGRESQL_JAR SPARK_HUDI_JAR DELTALAKE_PYTHON HUDI_PYTHON
-"$ENGINES_PYTHON" -c 'import psycopg2, fastavro' 2>/dev/null ||
-	retry "$ENGINES_PYTHON" -m pip install --quiet psycopg2-binary fastavro
+retry "$ENGINES_PYTHON" -m pip install --quiet fastavro==1.16.0
 if [[ " ${*:-analytics} " =~ \ (analytics|mirrors)\  ]]; then
 	# The second package supplies only the text of the TPC-H queries.
 	retry "$ENGINES_PYTHON" -m pip install --quiet --no-deps \
@@ -26,9 +25,8 @@ fi
 # These engines have an environment of their own, so that their dependencies cannot change the tests'.
 export PEERS_PYTHON=$ENGINES_DIR/peers/bin/python
 if [[ " ${*:-analytics} " == *" analytics "* && ${SUITES:--best} == *-best* ]]; then
-	[ -x "$PEERS_PYTHON" ] || python3 -m venv "$ENGINES_DIR/peers"
-	retry "$PEERS_PYTHON" -m pip install --quiet "duckdb==$DUCKDB_VERSION" datafusion==55.0.0 \
-		polars==2.2.0 chdb==4.6.0 pyarrow pytz
+	python_environment "$ENGINES_DIR/peers" "duckdb==$DUCKDB_VERSION" datafusion==56.0.0 \
+		polars==2.2.0 chdb==4.6.0 "$PYARROW" pytz
 fi
 [[ " ${*:-transforms} " != *" transforms "* ]] ||
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \

@@ -7,15 +7,10 @@ cd "$TOP"
 . test/support/cluster.sh
 
 # dbt restricts the versions of many libraries, so it has its own environment.
-venv=${ENGINES_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-engines}/clients
-packages=(dbt-core==1.10.23 dbt-postgres==1.9.1 django==5.2.7 pandas==3.1.2
-	sqlalchemy==2.1.10 'psycopg[binary]==3.3.11')
-test/support/deps.sh pgbouncer python3-venv >&2
-if [ "$(cat "$venv/installed" 2>/dev/null)" != "${packages[*]}" ]; then
-	python3 -m venv "$venv"
-	retry "$venv/bin/python" -m pip install --quiet "${packages[@]}"
-	echo "${packages[*]}" >"$venv/installed"
-fi
+venv=${ENGINES_DIR:-$CACHE_HOME/lakefdw-engines}/clients
+python_environment "$venv" "${DBT[@]}" django==6.1.4 pandas==3.1.2 sqlalchemy==2.1.11 \
+	'psycopg[binary]==3.3.11'
+test/support/deps.sh pgbouncer >&2
 
 pid_file=
 finish()

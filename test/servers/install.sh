@@ -17,23 +17,6 @@ require()
 	command -v "$1" >/dev/null || "$HERE/../support/deps.sh" "${@:2}"
 }
 
-# Unpacks Debian packages and their missing dependencies.  Installing Ceph's
-# packages instead would create users and enable system services.
-from_debian()
-{
-	local dependencies archive
-
-	retry as_root apt-get update -qq
-	dependencies=$(apt-get install --simulate --no-install-recommends "$@" |
-		awk '$1 == "Inst" && $3 !~ /^\[/ && $2 ~ /^(lib|python3-)/ { print $2 }')
-	# shellcheck disable=SC2086
-	retry apt-get download -qq -o APT::Sandbox::User="$(id -un)" "$@" $dependencies
-	for archive in *.deb; do
-		dpkg-deb --extract "$archive" .
-		rm "$archive"
-	done
-}
-
 from_npm()
 {
 	require npm npm

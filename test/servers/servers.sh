@@ -326,7 +326,7 @@ start_unity()
 install_moto()
 {
 	prefix=$SERVER_CACHE/moto
-	python_environment "$prefix" 'moto[dynamodb,glue,s3]==5.2.7' flask flask-cors
+	python_environment "$prefix" 'moto[dynamodb,glue,s3]==5.2.7' flask==3.1.3 flask-cors==6.1.0
 }
 
 start_moto()

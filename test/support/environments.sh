@@ -3,8 +3,11 @@
 CACHE_HOME=${XDG_CACHE_HOME:-$HOME/.cache}
 
 # Several environments have these packages.
+DELTALAKE=deltalake==1.8.0
 PSYCOPG2=psycopg2-binary==2.9.13
 PYARROW=pyarrow==27.0.0
+# Later versions of dbt require a parser that is not on PyPI: its installer fetches it from GitHub.
+DBT=(dbt-core==1.12.0 dbt-core-experimental-parser==2.0.0a4 dbt-postgres==1.11.0)
 
 # install_once DIRECTORY INSTALLER ARG ...
 #
@@ -27,6 +30,23 @@ install_once()
 		[ $status = 0 ] || exit $status
 		echo "$*" >.complete
 	) 9>"$directory.lock"
+}
+
+# from_debian PACKAGE ...: an installer that unpacks Debian packages and their missing libraries.
+# Installing a server's packages instead would create users and enable system services.
+from_debian()
+{
+	local dependencies archive
+
+	retry as_root apt-get update -qq
+	dependencies=$(apt-get install --simulate --no-install-recommends "$@" |
+		awk '$1 == "Inst" && $3 !~ /^\[/ && $2 ~ /^(lib|python3-)/ { print $2 }')
+	# shellcheck disable=SC2086
+	retry apt-get download -qq -o APT::Sandbox::User="$(id -un)" "$@" $dependencies
+	for archive in *.deb; do
+		dpkg-deb --extract "$archive" .
+		rm "$archive"
+	done
 }
 
 # from_conda PACKAGE ...: an installer that puts packages of conda-forge in the folder "env".

@@ -2,12 +2,6 @@
 # unless they are cached, and to set READERS_PYTHON.
 
 . "$(dirname "${BASH_SOURCE[0]}")/shell.sh"
-READERS_DIR=${READERS_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-readers}
-READERS_PYTHON=$READERS_DIR/bin/python
-
-if ! "$READERS_PYTHON" -c 'import deltalake, pyarrow, pyiceberg, psycopg2' 2>/dev/null; then
-	"$(dirname "${BASH_SOURCE[0]}")/deps.sh" python3-venv &&
-		python3 -m venv "$READERS_DIR" &&
-		retry "$READERS_PYTHON" -m pip install --quiet deltalake==1.7.0 \
-			'pyiceberg[pyarrow]==0.12.0' psycopg2-binary
-fi
+READERS_PYTHON=$CACHE_HOME/lakefdw-readers/bin/python
+python_environment "$CACHE_HOME/lakefdw-readers" 'pyiceberg[pyarrow]==0.12.0' "$DELTALAKE" \
+	"$PYARROW" "$PSYCOPG2"
