@@ -303,7 +303,7 @@ def test_memory():
 
 def trickle(connection):
     """Returns whether the program disconnects a client that keeps sending."""
-    with contextlib.suppress(ConnectionError):
+    with connection, contextlib.suppress(ConnectionError):
         for _ in range(200):
             if select.select([connection], [], [], 0.1)[0]:
                 return read_all(connection) == b""
@@ -338,13 +338,16 @@ def test_slow_clients():
         wait_until(lambda: client.send("GET", "/large", "4000000").status == 503)
         check("small requests need no room", is_served(client, "GET", "/"))
         check("uploads leave room for responses", is_served(client, "GET", "/large", "500000"))
-        uploads.clear()
+        for connection in uploads:
+            connection.close()
         wait_until(lambda: is_served(client, "GET", "/large", "4000000"))
 
         strangers = [connect(gateway) for _ in range(40)]
         wait_until(lambda: len(select.select(strangers, [], [], 0)[0]) > 30)
         check("strangers displace no client", is_served(client, "GET", "/"))
         wait_until(lambda: is_served(gateway.client(client.token), "GET", "/"))
+        for connection in strangers:
+            connection.close()
 
 
 def test_tls():

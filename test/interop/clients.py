@@ -112,6 +112,7 @@ def test_python():
     scope["frame"].tail(1).to_sql("indexed", scope["engine"], if_exists="delete_rows")
     expect("pandas deletes rows", "SELECT index FROM indexed", 1)
     expect("pandas leaves one lake table each", "SELECT table_name FROM lake.tables('lake')", "indexed", "visits")
+    scope["engine"].dispose()
 
 
 def test_pgbouncer():

@@ -18,7 +18,8 @@ def request(method, path, body=None):
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(message) as response:
             text = response.read()
     except urllib.error.HTTPError as error:
-        raise OSError(f"{method} {path}: {error.code} {error.read()}") from None
+        with error:
+            raise OSError(f"{method} {path}: {error.code} {error.read()}") from None
     return json.loads(text) if text.startswith(b"{") else None
 
 

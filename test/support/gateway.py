@@ -67,6 +67,9 @@ class Client:
         self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=120)
         self.token = token
 
+    def __del__(self):
+        self.connection.close()
+
     def send(self, method, target, body=None, **headers):
         """Returns a Response with bytes.  A dictionary is sent as JSON."""
         if self.token:
@@ -100,10 +103,12 @@ class Gateway:
         self.command = ["lakefdw-rest", "--dbname", os.environ.get("PGDATABASE", "postgres"),
                         f"--port={self.port}", *options]
         self.environment = {**os.environ, **environment}
+        self.log_file = tempfile.NamedTemporaryFile(buffering=0)
         self.start()
 
     def start(self):
-        self.log_file = tempfile.NamedTemporaryFile()
+        self.log_file.seek(0)
+        self.log_file.truncate()
         self.process = subprocess.Popen(self.command, env=self.environment, stderr=self.log_file)
         wait_until(lambda: ": listening on" in self.log() or self.process.poll() is not None)
         assert self.process.poll() is None, self.log()
@@ -139,3 +144,4 @@ class Gateway:
                 assert self.process.wait(60) == 0, self.log()[-3000:]
         finally:
             self.kill()
+            self.log_file.close()
