@@ -6,7 +6,8 @@ endif
 
 # ---- commands ----
 
-TEST_PACKAGES = curl git libipc-run-perl openssl python3 python3-psycopg2
+# Only Ceph's commands use Debian's Python.
+TEST_PACKAGES = curl git libipc-run-perl openssl python3
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	sessions canary gateway arm64 postgres production remote services flink spark4 unity)
 
@@ -32,6 +33,7 @@ demo-shell: deps
 
 test-deps:
 	@test/support/deps.sh $(TEST_PACKAGES)
+	@test/support/python -c 'import psycopg2'
 
 test: test-deps
 	@test/support/run_tests.sh $(SUITES)
@@ -114,23 +116,23 @@ fuzz:
 	@test/fuzz/fuzz.sh $(TARGET) $(SECONDS)
 
 lint: all $(UNUSED_STAND_INS:src/%.c=$(BUILD)/server/%.o)
-	@python3 test/lint/test_layers.py
-	@python3 test/lint/test_confined.py
-	@python3 test/lint/test_conditionals.py
-	@python3 test/lint/layers.py $(BUILD)/core $(BUILD)/server $(BUILD)/program
-	@python3 test/lint/lint.py
+	@test/support/python test/lint/test_layers.py
+	@test/support/python test/lint/test_confined.py
+	@test/support/python test/lint/test_conditionals.py
+	@test/support/python test/lint/layers.py $(BUILD)/core $(BUILD)/server $(BUILD)/program
+	@test/support/python test/lint/lint.py
 
 indent-deps:
-	@test/support/deps.sh git python3 pg-bsd-indent universal-ctags
+	@test/support/deps.sh git pg-bsd-indent universal-ctags
 
 indent: indent-deps
-	@python3 test/lint/indent.py
+	@test/support/python test/lint/indent.py
 
 check-indent: indent-deps
-	@python3 test/lint/indent.py --check
+	@test/support/python test/lint/indent.py --check
 
 typedefs: indent-deps
-	@python3 test/lint/indent.py --typedefs
+	@test/support/python test/lint/indent.py --typedefs
 
 # ---- the static analyzer ----
 
@@ -147,10 +149,10 @@ $(BUILD)/analyzer/pg/testing/%: private ANALYZER_FLAGS += -DLAKE_INJECTION_POINT
 
 .PHONY: analyze analyzer-deps
 analyze: $(ANALYZER_REPORTS)
-	@python3 test/lint/analyzer.py $(BUILD)/analyzer
+	@test/support/python test/lint/analyzer.py $(BUILD)/analyzer
 
 analyzer-deps:
-	@test/support/deps.sh $(CLANG) python3
+	@test/support/deps.sh $(CLANG)
 
 # The analyzer writes no dependency file, so the preprocessor does.
 $(BUILD)/analyzer/%.txt: src/%.c | analyzer-deps

@@ -6,7 +6,7 @@ cd "$TOP"
 . test/support/cluster.sh
 
 # Report a mistake in the variables before the build.
-/usr/bin/python3 -B test/cloud/settings.py
+test/support/python -B test/cloud/settings.py
 
 finish()
 {
@@ -26,4 +26,4 @@ make -s "$BUILD/cloud/store_conformance"
 cluster_create
 mkdir -p build/log
 # Ctrl-C must not end tee, which shows what is removed afterwards.
-/usr/bin/python3 -B test/cloud/check_cloud.py | tee --ignore-interrupts build/log/cloud.log
+test/support/python -B test/cloud/check_cloud.py | tee --ignore-interrupts build/log/cloud.log

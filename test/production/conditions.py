@@ -1,6 +1,7 @@
 """Puts a psql script under production conditions, and checks that they held."""
 import os
 import re
+import sys
 import tempfile
 from pathlib import Path
 
@@ -119,7 +120,8 @@ class Database(run_examples.Database):
                         [f"CALL production.transfer('--upload-file', :'{match[1]}', :'target');",
                          rf"RESET ROLE; \set {match[1]} :target"])
             if command.startswith("\\!") or command in self.shell_variables:
-                copy = rf"\! python3 test/production/shell_files.py %s {self.files} {self.prefix}"
+                copy = (rf"\! {sys.executable} test/production/shell_files.py"
+                        f" %s {self.files} {self.prefix}")
                 return [copy % "pull"], [copy % "push"]
         if "role" in self.conditions and not self.has_set_role and ADMINISTRATION.match(command):
             grants = [f"GRANT {role} TO app_user;"

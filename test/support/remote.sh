@@ -19,7 +19,7 @@ remote_tests()
 	done | sort -u | while read -r name; do is_skipped "$name" || echo "$name"; done
 }
 
-# Succeeds if these tests need nothing but Debian packages.
+# Succeeds if these tests need no server that Debian lacks.
 needs_only_debian()
 {
 	[ "$(servers_of "$@" | grep -cvxE 'none|s3')" = 0 ]
@@ -64,8 +64,7 @@ run_remote_programs()
 			*.py)
 				[ -n "${CLUSTER_DIR:-}" ] || cluster_create || return 1
 				createdb "$name" || return 1
-				# Debian's psycopg2 is installed for Debian's Python only.
-				python=/usr/bin/python3
+				python=test/support/python
 				[[ $(servers_of "$file") != *engines* ]] || python=$ENGINES_PYTHON
 				[[ $(servers_of "$file") != *deltalake* ]] || python=$DELTALAKE_PYTHON
 				commands+=("env PGDATABASE=$name $python $file")
@@ -98,7 +97,7 @@ run_remote_tests()
 	return $status
 }
 
-# The tests that need only Debian packages, or any that TESTS names
+# The tests that need only Debian's servers, or any that TESTS names
 suite_remote()
 {
 	local file files=()

@@ -155,7 +155,7 @@ suite_fuzz()
 	local names name target commands=() large=()
 
 	names=$(select_tests fuzz fuzz_) || return 1
-	rm -rf build/large && python3 -B test/fuzz/make_large.py build/large || return 1
+	rm -rf build/large && test/support/python -B test/fuzz/make_large.py build/large || return 1
 	for name in $names; do
 		target=${name#fuzz/fuzz_}
 		commands+=("build-asan/$name test/fuzz/corpus/$target")
@@ -217,9 +217,9 @@ run_generated()
 
 	shift
 	[[ " ${TESTS:-$name} " == *" $name "* ]] || return 0
-	python3 "test/isolation/$name.py" write "$@" >"$file.spec" &&
+	test/support/python "test/isolation/$name.py" write "$@" >"$file.spec" &&
 		"$(pgxs_dir)/src/test/isolation/isolationtester" dbname=races <"$file.spec" >"$file.out" 2>&1 &&
-		python3 "test/isolation/$name.py" check "$@" "$file.out" ||
+		test/support/python "test/isolation/$name.py" check "$@" "$file.out" ||
 		{ verdict=FAILED; mkdir -p results/isolation && cp "$file".* results/isolation/; }
 	echo "test $name ... $verdict" >>"$CLUSTER_DIR/isolation/run.log"
 	[ $verdict = ok ]
@@ -353,13 +353,13 @@ suite_tap()
 	return $status
 }
 
-# run_differential SETTING ...  Debian's psycopg2 is installed for Debian's Python only.
+# run_differential SETTING ...
 run_differential()
 {
 	local status
 
 	cluster_create "jit = off" "statement_timeout = 5min" "log_min_messages = log" "$@" || return 1
-	/usr/bin/python3 test/differential/differential.py
+	test/support/python test/differential/differential.py
 	status=$?
 	check_server_log || status=1
 	cluster_destroy
@@ -369,7 +369,7 @@ run_differential()
 # Key locks need preloading, so the scripts with keys get a cluster of their own.
 suite_differential()
 {
-	test/support/deps.sh locales-all sqlsmith python3-psycopg2 || return 1
+	test/support/deps.sh locales-all sqlsmith || return 1
 	if [[ -z ${QUERIES:-} && ${REPLAY:-${TESTS:-keys}} == *keys* ]]; then
 		TESTS=keys DURATION= run_differential "shared_preload_libraries = 'lakefdw'" \
 			"max_worker_processes = 0" || return 1
@@ -403,7 +403,7 @@ run_canary()
 	shift
 	[[ " ${TESTS:-$name} " == *" $name "* ]] || return 0
 	cluster_create "jit = off" "statement_timeout = 5min" "$@" || return 1
-	/usr/bin/python3 -u "test/canary/$name.py" "$CLUSTER_DIR/server.log"
+	test/support/python -u "test/canary/$name.py" "$CLUSTER_DIR/server.log"
 	status=$?
 	check_server_log || status=1
 	cluster_destroy
@@ -414,7 +414,6 @@ suite_canary()
 {
 	local status=0
 
-	test/support/deps.sh python3-psycopg2 || return 1
 	run_canary callbacks "shared_preload_libraries = 'lakefdw'" "lakefdw.mirror_interval = 0" \
 		"lakefdw.auto_maintenance = off" "lakefdw.maintenance_naptime = 1s" || status=1
 	run_canary forged_options || status=1
@@ -430,12 +429,12 @@ suite_gateway()
 {
 	local name status=0
 
-	test/support/deps.sh openssl python3-psycopg2 || return 1
+	test/support/deps.sh openssl || return 1
 	[ -z "${SANITIZED:-}" ] || make_sanitized build-asan/lakefdw-rest || return 1
 	for name in ${TESTS:-protocol commits restarts}; do
 		cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off" &&
 			PATH=${SANITIZED:+$TOP/build-asan:}$PATH \
-				/usr/bin/python3 -u "test/gateway/$name.py" "$CLUSTER_DIR/server.log" &&
+				test/support/python -u "test/gateway/$name.py" "$CLUSTER_DIR/server.log" &&
 			check_server_log || status=1
 		cluster_destroy
 	done
@@ -449,7 +448,8 @@ compare_regress()
 (
 	lake=$CLUSTER_DIR CLUSTER_DIR=
 	trap cluster_destroy EXIT
-	cluster_create "${@:2}" && python3 -u test/postgres/compare_regress.py "$1" "$lake" "$CLUSTER_DIR"
+	cluster_create "${@:2}" &&
+		test/support/python -u test/postgres/compare_regress.py "$1" "$lake" "$CLUSTER_DIR"
 )
 
 suite_postgres()
@@ -467,8 +467,9 @@ suite_postgres()
 	else
 		test/support/postgres_source.sh "$CLUSTER_DIR" '*'/src/test/{regress,isolation}
 	fi || return 1
-	[[ $parts != *isolation* ]] || python3 -u test/postgres/compare_isolation.py "$tests/isolation" \
-		"$(pgxs_dir)/src/test/isolation/isolationtester" || status=1
+	[[ $parts != *isolation* ]] ||
+		test/support/python -u test/postgres/compare_isolation.py "$tests/isolation" \
+			"$(pgxs_dir)/src/test/isolation/isolationtester" || status=1
 	[[ $parts != *regress* ]] || compare_regress "$tests/regress" "${settings[@]}" || status=1
 	check_server_log || status=1
 	sum_totals "$LOG/postgres.log"
@@ -478,9 +479,9 @@ suite_postgres()
 suite_corpus()
 {
 	export PARQUET_DIGEST=$BUILD/parquet_digest
-	cluster_create && run_programs "python3 test/corpus/run_parquet.py" \
-		"python3 test/corpus/run_iceberg.py" "python3 test/corpus/run_variant.py" \
-		test/corpus/run_hudi.sh
+	cluster_create && run_programs "test/support/python test/corpus/run_parquet.py" \
+		"test/support/python test/corpus/run_iceberg.py" \
+		"test/support/python test/corpus/run_variant.py" test/corpus/run_hudi.sh
 }
 
 # run_with_engine PYTHON SCRIPT: runs a script whose engine uses the hosted catalog over TCP.
@@ -523,7 +524,7 @@ suite_docs()
 {
 	cluster_create "session_preload_libraries = 'lakefdw'" "lakefdw.deletion_delay = 3d" || return
 	# shellcheck disable=SC2086
-	python3 test/docs/run_examples.py ${TESTS:-}
+	test/support/python test/docs/run_examples.py ${TESTS:-}
 }
 
 suite_production()
@@ -538,7 +539,7 @@ suite_production()
 	done
 	# shellcheck disable=SC2086
 	PYTHONPATH=$PYTHONPATH:test/docs:test/remote:test/servers \
-		/usr/bin/python3 -u test/production/run.py ${TESTS:-} && check_server_log
+		test/support/python -u test/production/run.py ${TESTS:-} && check_server_log
 }
 
 for suite in "$@"; do
