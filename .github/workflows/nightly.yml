@@ -27,9 +27,9 @@ jobs:
           - {postgres: 15, target: check-tools}
           - {postgres: 15, target: check-small}
           - {postgres: 15, target: -j4 analyze}
-          - {postgres: 15, target: check-services, micromamba: true}
-          - {postgres: 15, target: check-update, micromamba: true}
-          - {postgres: 15, target: check-update FROM=0.8.0, micromamba: true}
+          - {postgres: 15, target: check-services}
+          - {postgres: 15, target: check-update}
+          - {postgres: 15, target: check-update FROM=0.8.0}
           # The image postgres:19 appears only with the final release.  This target installs its own server.
           - {postgres: 15, target: check-versions VERSIONS=19}
     container:
@@ -46,8 +46,8 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      - if: matrix.micromamba
-        uses: mamba-org/setup-micromamba@v2
+      # The tests take Python and some servers from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
