@@ -8,11 +8,11 @@
 #include "base/json_scan.h"
 #include "runtime/interrupts.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
-#include <stdckdint.h>
 #endif
 
 /* Bytes in a block.  Bit i of a block's mask describes byte i. */

@@ -9,6 +9,8 @@
 #include "document/json_search.h"
 #include "runtime/array.h"
 
+#include <stdlib.h>
+
 #if defined(__SSE2__)
 #include <emmintrin.h>
 #endif
