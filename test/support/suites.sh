@@ -145,7 +145,8 @@ suite_arm64()
 		sysroot=$(test/support/arm64_sysroot.sh) || return 1
 	# shellcheck disable=SC2086
 	nice make -s -j"$JOBS" BUILD=build-arm64 TEST_LDFLAGS= AR=aarch64-linux-gnu-ar \
-		CC="clang-22 --target=aarch64-linux-gnu --sysroot=$sysroot" $names || return 1
+		CC="clang-22 --target=aarch64-linux-gnu --gcc-toolchain=/usr --sysroot=$sysroot" \
+		$names || return 1
 	mapfile -t names <<<"$names"
 	run_programs "${names[@]/#/qemu-aarch64 -L $sysroot }"
 }
