@@ -1,12 +1,12 @@
 """Normalizes and compares rows from different engines."""
 
+import ctypes
 import datetime as dt
 import decimal
 import glob
 import json
 import os
 import re
-import struct
 import uuid
 
 from checks import check, psql
@@ -76,7 +76,8 @@ def shortest(value):
         return value
     for digits in range(1, 10):
         near = float("%.*g" % (digits, value))
-        if struct.unpack("f", struct.pack("f", near))[0] == value:
+        # Rounding up can exceed the range of a float4, which struct.pack would refuse.
+        if ctypes.c_float(near).value == value:
             return near
     return value
 
