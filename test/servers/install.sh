@@ -31,20 +31,13 @@ from_go()
 		go install -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' "$@"
 }
 
-maven_dependency()
-{
-	require mvn maven
-	retry mvn -q -B "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:$1" \
-		-DoutputDirectory="$PWD" "${@:2}"
-}
-
 # from_maven GROUP:ARTIFACT:VERSION:TYPE[:CLASSIFIER] ...: without dependencies
 from_maven()
 {
 	local artifact
 
 	for artifact in "$@"; do
-		maven_dependency copy -Dartifact="$artifact"
+		maven_dependency copy -Dartifact="$artifact" -DoutputDirectory="$PWD"
 	done
 }
 
@@ -53,20 +46,11 @@ from_maven()
 from_pom()
 {
 	cp "$HERE/$1" pom.xml
-	maven_dependency copy-dependencies -Dmdep.prependGroupId
+	maven_dependency copy-dependencies -Dmdep.prependGroupId -DoutputDirectory="$PWD"
 }
 
-# find_jdk MAJOR: sets "java" to the launcher of a JDK of at least that version.
-find_jdk()
+# Sets "java" to the launcher for the servers.
+find_java()
 {
-	local home major prefix
-
-	for home in ${JAVA_HOME:-} /usr/lib/jvm/*; do
-		[ -x "$home/bin/javac" ] || continue
-		major=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$home/release")
-		java=$home/bin/java
-		[ "$major" -lt "$1" ] || return 0
-	done
-	provide jdk from_conda openjdk=25
-	java=$prefix/env/bin/java
+	java=$(find_jdk "$JAVA_VERSION")/bin/java
 }

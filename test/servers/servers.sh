@@ -9,7 +9,7 @@
 # DIR holds the data, logs and process IDs.
 set -euo pipefail
 HERE=$(cd "$(dirname "$0")" && pwd)
-. "$HERE/../support/shell.sh"
+. "$HERE/../support/java.sh"
 . "$HERE/install.sh"
 
 JAVA_FLAGS=(-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData)
@@ -174,7 +174,7 @@ start_minio()
 
 install_rest()
 {
-	find_jdk 17
+	find_java
 	provide rest from_pom RestFixture.pom "$(cksum <"$HERE/RestFixture.pom")"
 }
 
@@ -223,7 +223,8 @@ start_oauth2()
 
 install_nessie()
 {
-	find_jdk 21
+	find_java
+	# Maven Central has no runnable jar of later versions.
 	provide nessie from_maven org.projectnessie.nessie:nessie-quarkus:0.99.0:jar:runner
 }
 
@@ -267,7 +268,7 @@ start_nessie()
 
 install_unity()
 {
-	find_jdk 17
+	find_java
 	provide unity from_pom UnityFixture.pom "$(cksum <"$HERE/UnityFixture.pom")"
 }
 
@@ -377,13 +378,14 @@ unpack_trino()
 	from_maven "io.trino:trino-server-core:$1:tar.gz" "io.trino:trino-iceberg:$1:zip"
 	tar -xzf ./*.tar.gz --strip-components 1
 	rm -rf plugin
-	python3 -m zipfile --extract ./*.zip plugin
+	"$SUPPORT_DIR/python" -m zipfile --extract ./*.zip plugin
 	rm ./*.tar.gz ./*.zip
 }
 
 install_trino()
 {
-	find_jdk 24
+	find_java
+	# Maven Central has no server archive of later versions.
 	provide trino unpack_trino 476
 }
 

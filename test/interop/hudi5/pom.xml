@@ -1,4 +1,4 @@
-<!-- The class path of WriteVersion5.java -->
+<!-- The class path of WriteVersion5.java, with the libraries that Hudi 0.13 was built for -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>lakefdw</groupId>

@@ -1,12 +1,15 @@
 #!/usr/bin/env bash
-# Regenerates test/data/hudi5.tar.gz.  Needs Maven and a JDK.
+# Regenerates test/data/hudi5.tar.gz.
 set -euo pipefail
 cd "$(dirname "$0")"
+. ../../support/java.sh
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath -Dmdep.outputFile="$work/classpath"
-java -Duser.timezone=UTC -Djol.skipHotspotSAAttach=true -Djol.magicFieldOffset=true \
+maven_dependency build-classpath -Dmdep.outputFile="$work/classpath"
+# Hudi 0.13's Hadoop calls Subject.getSubject, which fails on Java 25.
+jdk=$(find_jdk 17)
+"$jdk/bin/java" -Duser.timezone=UTC -Djol.skipHotspotSAAttach=true -Djol.magicFieldOffset=true \
 	--add-opens java.base/java.lang=ALL-UNNAMED --add-opens java.base/java.util=ALL-UNNAMED \
 	-cp "$(cat "$work/classpath")" WriteVersion5.java "$work/hudi/version5"
 find "$work" -name '.*.crc' -delete
