@@ -233,11 +233,8 @@ def compare_predicates(spark):
             INTO random;""" % number)
         # Let Spark filter an in-memory copy.  Iceberg 1.10.0 fails with a
         # NullPointerException on LIKE 'a%' if a partition value is NULL.
-        # Without the checkpoint, each query would start a Python task.
         everything = spark.session.table("lake.random.t%d" % number)
-        spark.session.createDataFrame(
-            everything.collect(), everything.schema
-        ).localCheckpoint().createOrReplaceTempView("plain")
+        everything.localCheckpoint().createOrReplaceTempView("plain")
         for _ in range(40):
             condition = predicates.tree()
             status, out, err = psql(

@@ -52,7 +52,6 @@ class Spark:
         catalog = "spark.sql.catalog.lake"
         options = {
             "spark.jars": jars,
-            "spark.driver.extraClassPath": os.environ["COMMONS_LANG_JAR"],
             "spark.driver.extraJavaOptions":
                 "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
             "spark.ui.enabled": "false",

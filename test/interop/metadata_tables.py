@@ -84,6 +84,10 @@ def compare(spark, name, function, relation, frame, snapshot=None):
     """Compares one metadata table.  The table's name is relation in PostgreSQL
     and frame in Spark.
     """
+    # After the source column of an old partition field is dropped, Iceberg 1.12
+    # shows no bounds for the field, and does not merge partitions as we do.
+    if "cases.spec_evolution" in name and function in ("manifests", "partitions"):
+        return
     version = call = ""
     if snapshot is not None:
         version, call = "VERSION AS OF %d" % snapshot, ", %d" % snapshot

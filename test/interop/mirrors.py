@@ -3,7 +3,7 @@
     mirrors.py WAREHOUSE [SPARK_JAR JDBC_JAR]
 
 Without the jars, Spark is left out.  DUCKDB_ICEBERG_PYTHON is an interpreter that has
-DuckDB with its Iceberg extension.
+DuckDB with its Iceberg extension, and OLD_DUCKDB_PYTHON one with version 1.5 of both.
 """
 
 import json

@@ -111,9 +111,9 @@ class PyIceberg:
 
 
 @contextlib.contextmanager
-def attach_duckdb(uri):
+def attach_duckdb(uri, python=os.environ["DUCKDB_ICEBERG_PYTHON"]):
     """Yields a function that runs a statement, and returns its rows or raises RuntimeError."""
-    with subprocess.Popen([os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DUCKDB], text=True,
+    with subprocess.Popen([python, "-c", DUCKDB], text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         def duckdb(sql):
             print(sql.replace("\n", " "), file=process.stdin, flush=True)
@@ -228,13 +228,14 @@ def spark_turn(table, spark):
         table.compare(f"rewrite_{procedure}")
 
 
-def take_turns(version, duckdb, catalog, spark):
+def take_turns(version, duckdb, old_duckdb, catalog, spark):
     table = SharedTable(version)
     table.change(rest_scenario.run, f"INSERT INTO @ {table.new_rows()[1]}")
-    duckdb(f"USE shop.turns; SET TimeZone = '{ZONE}'")
-    table.check_refused(duckdb, f"INSERT INTO @ {table.new_rows()[1]}", "SET TimeZone = 'UTC'")
-    duckdb("SET TimeZone = 'UTC'")
-    table.take_turn(duckdb, 2)
+    for writer in duckdb, old_duckdb:
+        writer(f"USE shop.turns; SET TimeZone = '{ZONE}'")
+    table.check_refused(old_duckdb, f"INSERT INTO @ {table.new_rows()[1]}", "SET TimeZone = 'UTC'")
+    old_duckdb("SET TimeZone = 'UTC'")
+    table.take_turn(old_duckdb, 2)
     # PyIceberg cannot write format version 3.
     if version == 2:
         pyiceberg_turn(table, catalog)
@@ -249,13 +250,14 @@ def take_turns(version, duckdb, catalog, spark):
     # Compaction would move the rows to the new partition spec.
     rest_scenario.run(f"""SELECT lake.unset_properties('{table.name}', ARRAY['lakefdw.maintenance.enabled']);
         ALTER TABLE {table.name} OPTIONS (partition_by '')""")
-    table.check_refused(duckdb, "DELETE FROM @ WHERE id = -4", "partition of its data file")
+    table.check_refused(old_duckdb, "DELETE FROM @ WHERE id = -4", "partition of its data file")
+    table.change(duckdb, "DELETE FROM @ WHERE id = -2")
     rest_scenario.run(f"""SELECT lake.rewrite_data_files('{table.name}', options => '{{"rewrite-all": true}}')""")
-    table.change(duckdb, "DELETE FROM @ WHERE id = -4")
+    table.change(old_duckdb, "DELETE FROM @ WHERE id = -4")
 
 
 def check_duckdb_mistakes(duckdb):
-    """Mistakes that the bounds of new files do not show"""
+    """Mistakes of DuckDB 1.5 that the bounds of new files do not show"""
     table = SharedTable(2, "upgraded")
     table.change(rest_scenario.run, f"INSERT INTO @ {table.new_rows()[1]}")
     rest_scenario.run(f"ALTER TABLE {table.name} OPTIONS (format_version '3')")
@@ -270,8 +272,20 @@ def check_duckdb_mistakes(duckdb):
     table.check_refused(duckdb, insert % 16, "outside its partition")
 
 
+def check_corrected_mistakes(duckdb):
+    """Later versions can make the changes for which DuckDB 1.5 is refused."""
+    table = SharedTable(2, "corrected")
+    table.change(rest_scenario.run, f"INSERT INTO @ {table.new_rows()[1]}")
+    rest_scenario.run(f"ALTER TABLE {table.name} OPTIONS (format_version '3')")
+    table.change(duckdb, "DELETE FROM @ WHERE id = 1")
+    value = "'f79c3e09-677c-4bbd-a479-3f349cb785e7'"
+    duckdb(f"INSERT INTO turns.buckets16 VALUES ({value})")
+    check_equal("the bucket of a uuid",
+                rest_scenario.run(f"SELECT count(*) FROM turns.buckets16 WHERE c = {value}"), [(1,)])
+
+
 def check_wrong_row_ids(duckdb):
-    """Pairing versions by DuckDB's row ids would restore row 3 instead of row 2."""
+    """Pairing versions by DuckDB 1.5's row ids would restore row 3 instead of row 2."""
     for sql in ("""CREATE TABLE turns.ids (id int PRIMARY KEY, k int, v text) USING iceberg
                    WITH (format_version = 3, partition_by = 'k')""",
                 "INSERT INTO turns.ids VALUES (1, 0, 'a'), (2, 1, 'a'), (3, 1, 'a')"):
@@ -310,13 +324,15 @@ def check_turns(spark):
         uri = stack.enter_context(rest_scenario.serve("lake"))
         rest_scenario.run("CREATE SCHEMA turns", ROLE)
         duckdb = stack.enter_context(attach_duckdb(uri))
+        old_duckdb = stack.enter_context(attach_duckdb(uri, os.environ["OLD_DUCKDB_PYTHON"]))
         if spark:
             spark = Spark(spark.session.newSession(), uri)
             spark.run(f"SET TIME ZONE '{ZONE}'")
         for version in 2, 3:
-            take_turns(version, duckdb, PyIceberg(uri).catalog, spark)
-        check_duckdb_mistakes(duckdb)
-        check_wrong_row_ids(duckdb)
+            take_turns(version, duckdb, old_duckdb, PyIceberg(uri).catalog, spark)
+        check_duckdb_mistakes(old_duckdb)
+        check_corrected_mistakes(duckdb)
+        check_wrong_row_ids(old_duckdb)
         check_old_snapshot(PyIceberg(uri))
 
 

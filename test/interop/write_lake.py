@@ -78,8 +78,9 @@ class Spark:
             names[i] = column
             ids[i] = full.findField(column).fieldId()
         schema = full.select(names)
-        factory = jvm.org.apache.iceberg.data.GenericAppenderFactory(
-            full, table.spec(), ids, schema, None)
+        factory = jvm.org.apache.iceberg.data.GenericFileWriterFactory.Builder(table) \
+            .deleteFileFormat(jvm.org.apache.iceberg.FileFormat.PARQUET) \
+            .equalityFieldIds(ids).equalityDeleteRowSchema(schema).build()
         path = "%s/data/eq-delete-%s.parquet" % (table.location(),
                                                  uuid.uuid4())
         out = jvm.org.apache.iceberg.encryption.EncryptedFiles \
@@ -92,8 +93,7 @@ class Spark:
                 table.spec().partitionType())
             for i, value in enumerate(partition):
                 key.set(i, value)
-        writer = factory.newEqDeleteWriter(
-            out, jvm.org.apache.iceberg.FileFormat.PARQUET, key)
+        writer = factory.newEqualityDeleteWriter(out, table.spec(), key)
         for row in rows:
             record = jvm.org.apache.iceberg.data.GenericRecord.create(schema)
             for column, value in zip(columns, row):

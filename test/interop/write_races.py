@@ -38,8 +38,9 @@ def write_row_delta(spark, name, keys, rows, group="a"):
     ids = gateway.new_array(gateway.jvm.int, 1)
     ids[0] = schema.findField("id").fieldId()
     key_schema = schema.select(names)
-    factory = iceberg.data.GenericAppenderFactory(
-        schema, table.spec(), ids, key_schema, None)
+    factory = iceberg.data.GenericFileWriterFactory.Builder(table) \
+        .dataFileFormat(iceberg.FileFormat.PARQUET).deleteFileFormat(iceberg.FileFormat.PARQUET) \
+        .equalityFieldIds(ids).equalityDeleteRowSchema(key_schema).build()
     partition = iceberg.data.GenericRecord.create(table.spec().partitionType())
     if table.spec().isPartitioned():
         partition.set(0, group)
@@ -65,14 +66,12 @@ def write_row_delta(spark, name, keys, rows, group="a"):
                                                      map_class)))
         writer.close()
 
-    parquet = iceberg.FileFormat.PARQUET
     delta = table.newRowDelta()
-    deletes = factory.newEqDeleteWriter(output("eq-delete"), parquet,
-                                        partition)
+    deletes = factory.newEqualityDeleteWriter(output("eq-delete"), table.spec(), partition)
     write(deletes, key_schema, [{"id": key} for key in keys])
     delta.addDeletes(deletes.toDeleteFile())
     if rows:
-        data = factory.newDataWriter(output("upsert"), parquet, partition)
+        data = factory.newDataWriter(output("upsert"), table.spec(), partition)
         write(data, schema, [{"id": i, "grp": group, "val": val}
                              for i, val in rows])
         delta.addRows(data.toDataFile())

@@ -146,8 +146,9 @@ def add_files(table):
     directory = f"{table.lake.warehouse}/hive_{table.name}"
     query = "SELECT g + 600 AS id, (ARRAY['a', 'x/y z', NULL])[g % 3 + 1] AS grp, g AS val" \
             " FROM generate_series(1, 30) s(g)"
-    table.lake.spark.session.createDataFrame(table.lake.duckdb.sql(query).fetchall(), "id long, grp string, val long") \
-        .write.partitionBy("grp").parquet(directory)
+    rows = table.lake.spark.session.sql(
+        "SELECT g + 600 AS id, array('a', 'x/y z', NULL)[g % 3] AS grp, g AS val FROM range(1, 31) s(g)")
+    rows.write.partitionBy("grp").parquet(directory)
     call(table, f"add_files('%s', '{directory}')")
     run(f"INSERT INTO {table.heap} {query}")
     table.both("DELETE FROM %s WHERE id IN (601, 602)")

@@ -43,9 +43,12 @@ JUSTIFIED = [
         "Like PyIceberg, we do not leave the deletion of files to the server's default.",
         ["drop table", "purge"], lakefdw=["parameter purgeRequested=false$"]),
     Justification(
-        """The server asks for this separator in its configuration.  The Java client follows
-        that since version 1.11.""",
-        ["list"], java=["NS%1Fnested"], lakefdw=["NS%2Enested"]),
+        """The server asks for the separator %2E.  In a parameter, the Java client sends the dot
+        that it stands for.""",
+        ["list"], java=[r"parent=NS\.nested$"], lakefdw=["parent=NS%2Enested$"]),
+    Justification(
+        "Conditional requests are optional.  We load a table's metadata in full.",
+        java=[r"^GET \S+: header if-none-match"]),
 
     # Requests that only one client makes
     Justification(
@@ -54,16 +57,23 @@ JUSTIFIED = [
     Justification(
         "Spark checks that a namespace is missing before creating it.  We rely on status 409.",
         ["connect and create namespace", "create nested namespace"],
-        java=["^GET namespaces/NS(%1Fnested)?$"]),
+        java=["^HEAD namespaces/NS(%2Enested)?$"]),
+    Justification(
+        "Spark checks that a table exists before dropping it.",
+        ["drop table", "purge"], java=[r"^HEAD namespaces/NS/tables/\w+$"]),
+    Justification(
+        "Both clients check that a new table's name is free.  Spark uses HEAD, and we use GET.",
+        ["create table", "create table as"],
+        java=["^HEAD namespaces/NS/tables/(t|copy)$"], lakefdw=["^GET namespaces/NS/tables/(t|copy)$"]),
     Justification(
         "Spark's procedure runs in a new session, which connects again.",
         ["compact"], java=["^POST oauth/tokens$", "^GET config$"]),
     Justification(
         "Spark first takes the name of a branch for that of a table.",
-        ["append to branch"], java=["^GET namespaces/NS%1Ft/tables/branch_audit$"]),
+        ["append to branch"], java=["^GET namespaces/NS%2Et/tables/branch_audit$"]),
     Justification(
         "We create a missing namespace, so we look it up first.",
-        CREATIONS + ["rename table", "register"], lakefdw=["^GET namespaces/NS$"]),
+        CREATIONS + ["create nested namespace", "rename table", "register"], lakefdw=["^GET namespaces/NS$"]),
     Justification(
         "lake.tables shows the metadata location of each table, and SHOW TABLES does not.",
         ["list"], lakefdw=[r"^GET namespaces/NS/tables/\w+$"]),
@@ -127,11 +137,10 @@ JUSTIFIED = [
         ["expire"], lakefdw=["requirement assert-ref-snapshot-id"]),
     Justification(
         "A snapshot's summary names its writer, and can have entries of the writer's own.",
-        java=[SUMMARY + "(engine-name|engine-version|iceberg-version|app-id|spark.app.id) = "],
+        java=[SUMMARY + "(engine-name|engine-version|iceberg-version|app-id|app-name|spark.app.id) = "],
         lakefdw=[SUMMARY + "engine-name = ", SUMMARY + r"lakefdw\."]),
     Justification(
-        """These counts of manifests are optional.  Version 1.10 of the Java library records them
-        only when it rewrites manifests, and the engines need not group files in the same way.""",
-        java=[SUMMARY + "entries-processed = "],
-        lakefdw=[SUMMARY + "manifests-(created|kept|replaced) = "]),
+        "These counts are optional, and the engines need not group files into manifests alike.",
+        java=[SUMMARY + "entries-processed = ", SUMMARY + "manifests-created = "],
+        lakefdw=[SUMMARY + "manifests-created = "]),
 ]
