@@ -14,6 +14,7 @@ from decimal import Decimal
 from pathlib import Path
 
 import psycopg2
+from py4j.protocol import Py4JJavaError
 
 import engines
 from checks import check, check_equal, check_no_problem, finish, literal
@@ -87,8 +88,10 @@ class Table:
         self.compare(f"{sql[:50]} by {engine}")
 
     def insert(self, engine, first):
+        # Spark does not shred a file whose documents have different types.
+        documents = [value for value in DOCUMENTS if isinstance(value, dict) or not self.spark_shreds]
         rows = [f"({i}, {i % 2}, 0, parse_json({literal(json.dumps(value, ensure_ascii=False))}))"
-                for i, value in enumerate(DOCUMENTS, first + 1)]
+                for i, value in enumerate(documents, first + 1)]
         self.change(engine, f"INSERT INTO @ (id, part, n, v) VALUES ({first}, 0, 0, NULL), {', '.join(rows)}")
 
     def compact(self, engine):
@@ -205,6 +208,22 @@ def is_shredded(table):
     return False
 
 
+def fail_without_shredding_property(spark):
+    """Iceberg 1.12's vectorized reader cannot read shredded variants.  Spark avoids it only if the
+    table has the property, or the file has bounds for the variant.  We shred by default and record
+    no such bounds, so Spark fails.  doc/json.md says so.
+    """
+    table = Table(spark, "unannounced", LAKEFDW, {})
+    failure = ""
+    try:
+        table.insert(LAKEFDW, 0)
+    except Py4JJavaError as error:
+        failure = str(error)
+    check("Spark fails without the property", "Unsupported variant: shredded" in failure, failure)
+    query(f"SELECT lake.set_properties('{table.name}', '{json.dumps(SHREDS)}')")
+    table.compare("setting the property")
+
+
 def modes(mode):
     return {f"write.{kind}.mode": mode for kind in ("update", "delete", "merge")}
 
@@ -217,6 +236,8 @@ def main():
     spark.run("SET spark.sql.codegen.wholeStage = false")
     spark.run("SET spark.sql.codegen.factoryMode = NO_CODEGEN")
     spark.run("CREATE NAMESPACE v3")
+    fail_without_shredding_property(spark)
+    spark.vectorized(False)
     for name, first, second, mode in (("vectors", SPARK, LAKEFDW, "merge-on-read"),
                                       ("our_vectors", LAKEFDW, SPARK, "merge-on-read"),
                                       ("copies", LAKEFDW, SPARK, "copy-on-write")):
