@@ -44,6 +44,7 @@ class Flink:
         flags += [f"--add-opens=java.base/java.{name}=ALL-UNNAMED" for name in ("util", "lang", "nio")]
         port = launch_gateway(
             classpath=f"{WORK}:{os.environ['FLINK_CLASSPATH']}", javaopts=flags, die_on_exit=True,
+            java_path=os.environ["JAVA_HOME"] + "/bin/java",
             redirect_stdout=sys.stderr, redirect_stderr=sys.stderr)
         self.jvm = JavaGateway(gateway_parameters=GatewayParameters(port=port)).jvm
         self.api = self.jvm.org.apache.flink.table.api
@@ -258,7 +259,7 @@ def continue_upserts(stream):
 
 
 def fail_after_java_expiration(stream):
-    """Iceberg 1.11 checks Flink's deletion vectors against the whole history.  The job therefore
+    """Iceberg 1.12 checks Flink's deletion vectors against the whole history.  The job therefore
     fails after any expiration, even by that library.  doc/other-engines.md says so.
     """
     catalog = stream.flink.batch.getCatalog("lake").get().catalog()

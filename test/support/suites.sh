@@ -502,18 +502,16 @@ suite_flink()
 	. test/interop/flink.sh && run_with_engine "$ENGINES_PYTHON" test/interop/flink.py
 }
 
-# Spark 4 has a recent commons-lang of its own.
 suite_spark4()
 {
-	. test/interop/spark4.sh &&
-		COMMONS_LANG_JAR='' run_with_engine "$SPARK4_PYTHON" test/interop/spark4.py
+	. test/interop/spark4.sh && run_with_engine "$SPARK4_PYTHON" test/interop/spark4.py
 }
 
 # run_with_unity SCRIPT DIRECTORY: the server must know the directory when it starts.
 run_with_unity()
 {
 	UNITY_DIRECTORY=$2 servers_start unity &&
-		PYTHONPATH=$PYTHONPATH:$TOP/test/servers "$SPARK4_PYTHON" "$@"
+		PYTHONPATH=$PYTHONPATH:$TOP/test/servers "$UNITY_PYTHON" "$@"
 }
 
 suite_unity()
