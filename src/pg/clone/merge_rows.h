@@ -26,7 +26,8 @@ typedef struct RowMerge
 } RowMerge;
 
 /* Raises 55000 for a clone that cannot be merged.  hint may be NULL. */
-[[noreturn]] extern void merge_refuse(const LakeRelation *clone, const char *detail, const char *hint);
+[[noreturn]] extern void merge_refuse(const LakeRelation *clone, const char *detail,
+									  const char *hint);
 
 /* May the rows of a table differ from those of one of its snapshots?  Reads no file. */
 extern bool merge_rows_changed(const LakeRelation *relation, int64 base_id);

@@ -98,10 +98,10 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 	{
 		if (mirror->tiering_column != NULL)
 			reject(change,
-				   psprintf(_("Column \"%s\" cannot be omitted, because cold rows would lose its values."),
+				   psprintf("Column \"%s\" cannot be omitted, because cold rows would lose its values.",
 							old_name));
 		if (is_identifying(mirror, old_name))
-			reject(change, psprintf(_("Column \"%s\" cannot be omitted, because it is in the key."),
+			reject(change, psprintf("Column \"%s\" cannot be omitted, because it is in the key.",
 									old_name));
 	}
 	if (name == NULL)
@@ -125,10 +125,10 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 		return old_name == NULL;
 	if (is_identifying(mirror, name) || mirror_has_cold_rows(mirror))
 		reject(change,
-			   psprintf(_("Column \"%s\" must keep its lake type, because it is in the key or has cold values."),
+			   psprintf("Column \"%s\" must keep its lake type, because it is in the key or has cold values.",
 						name));
 	if (!column_allows_lake_type(after->type_oid, lake_type))
-		reject(change, psprintf(_("Column \"%s\" cannot be stored as that type."), name));
+		reject(change, psprintf("Column \"%s\" cannot be stored as that type.", name));
 	if (strings_equal(lake_type, "variant"))
 		check_variant(mirror, name);
 	return true;
