@@ -17,8 +17,6 @@ from rows import canonical, key
 # Functions that describe the whole table and take no snapshot argument.
 OF_TABLE = ("snapshots", "history", "refs", "metadata_log_entries")
 SPARK_HISTORY = ("made_current_at", "snapshot_id", "parent_id", "is_current_ancestor")
-# Comparisons that were skipped because Spark's query failed.
-NOT_COMPARED = []
 OF_VERSION = ("files", "data_files", "delete_files", "entries", "manifests",
               "partitions")
 
@@ -68,18 +66,6 @@ def common(ours, theirs):
     return ours
 
 
-def spark_rows(spark, sql):
-    """Returns the rows, or None if Spark fails.  The caller records failures.
-    """
-    from py4j.protocol import Py4JJavaError
-    from pyspark.errors import PySparkException
-
-    try:
-        return [plain(row) for row in spark.session.sql(sql).collect()]
-    except (Py4JJavaError, PySparkException):
-        return None
-
-
 def compare(spark, name, function, relation, frame, snapshot=None):
     """Compares one metadata table.  The table's name is relation in PostgreSQL
     and frame in Spark.
@@ -91,11 +77,8 @@ def compare(spark, name, function, relation, frame, snapshot=None):
     version = call = ""
     if snapshot is not None:
         version, call = "VERSION AS OF %d" % snapshot, ", %d" % snapshot
-    theirs = spark_rows(spark, "SELECT * FROM %s.%s %s" % (frame, function,
-                                                           version))
-    if theirs is None:
-        NOT_COMPARED.append(name)
-        return
+    selection = spark.session.sql("SELECT * FROM %s.%s %s" % (frame, function, version))
+    theirs = [plain(row) for row in selection.collect()]
     if function == "snapshots":
         # lake.snapshots omits the conflict filters, which contain column values.
         for row in theirs:
@@ -176,10 +159,6 @@ def main():
         compare_table(spark, "%s.%s" % (space, table), "%s.%s" % (
             quoted("fresh." + space), quoted(table)),
             "lake.%s.`%s`" % (space, table))
-    # Iceberg 1.10.0 fails with a NullPointerException on the manifests of a
-    # table after the source column of an old partition field is dropped.
-    for name in NOT_COMPARED:
-        check(name + " by Spark", " of cases.spec_evolution" in name)
     spark.session.stop()
     finish()
 

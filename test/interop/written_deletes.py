@@ -150,8 +150,6 @@ def compare_history(lake, name, seed):
     table.compare_versions()
     metadata_tables.compare_table(lake.spark, table.ident, table.local,
                                   table.spark_name)
-    check("%s: Spark could read all of its metadata" % table.ident,
-          not metadata_tables.NOT_COMPARED, metadata_tables.NOT_COMPARED)
 
 
 def compare_deletes(lake, seed):
