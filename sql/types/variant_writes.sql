@@ -94,6 +94,33 @@ SELECT FROM lake.rewrite_data_files('t', options => '{"rewrite-all": true}');
 SELECT shredded('t'), differences('t');
 SELECT FROM lake.set_properties('t', '{"write.parquet.shred-variants": "perhaps"}');
 
+-- Some readers rely on the property, so a table that lacks it is not shredded.
+CREATE FUNCTION shreds(t regclass) RETURNS text
+  RETURN (SELECT value FROM lake.properties(t) WHERE key = 'write.parquet.shred-variants');
+SELECT FROM lake.unset_properties('t', '{write.parquet.shred-variants}');
+ALTER TABLE t ADD x jsonb OPTIONS (lake_type 'variant');
+SELECT FROM lake.rewrite_data_files('t', options => '{"rewrite-all": true}');
+SELECT shreds('t'), shredded('t');
+ALTER TABLE t DROP x;
+
+-- The first variant column sets it, unless it has a value.
+CREATE TABLE later (id int) USING iceberg WITH (server = variant_writes, format_version = 3);
+SELECT shreds('small'), shreds('later');
+BEGIN;
+SELECT FROM lake.set_properties('later', '{"write.parquet.shred-variants": "false"}');
+ALTER TABLE later ADD v jsonb OPTIONS (lake_type 'variant');
+INSERT INTO later VALUES (1, '{"k_a": 1}');
+COMMIT;
+SELECT shreds('later'), shredded('later');
+ALTER TABLE later DROP v;
+TRUNCATE later;
+SELECT FROM lake.unset_properties('later', '{write.parquet.shred-variants}');
+BEGIN;
+ALTER TABLE later ADD v jsonb OPTIONS (lake_type 'variant');
+INSERT INTO later VALUES (1, '{"k_a": 1}');
+COMMIT;
+SELECT shreds('later'), shredded('later');
+
 -- Delta's property turns it on, and adds the table feature.
 CREATE TABLE d (:columns) USING delta WITH (server = variant_writes);
 INSERT INTO d TABLE heap;

@@ -21,7 +21,7 @@ from checks import check, check_equal, check_no_problem, finish, literal
 
 WAREHOUSE = sys.argv[1]
 SPARK, LAKEFDW = "Spark", "lakefdw"
-# Spark shreds only with this property.
+# Both engines shred only with this property, which the tables that we create have.
 SHREDS = {"write.parquet.shred-variants": "true"}
 DOCUMENTS = [None, True, 0, -129, 70000, 2 ** 40, 10 ** 30, 1.25, "", "é" * 100, [], {},
              list(range(300)), {"b": [1, None, {"a": False}], "a": "x", "é": -0.001},
@@ -59,6 +59,8 @@ class Table:
     def __init__(self, spark, name, creator, properties):
         self.spark, self.name, self.lineage = spark, name, {}
         self.spark_shreds = SHREDS.items() <= properties.items()
+        # See check_vectorized_reader_fails().
+        spark.vectorized(creator == SPARK and not self.spark_shreds)
         query(f"CREATE TABLE {name}_twin (id int, part int, n int, v jsonb)")
         if creator == SPARK:
             listed = "".join(f", '{key}' = '{value}'" for key, value in properties.items())
@@ -196,7 +198,7 @@ def keep_types(table):
                                                    '{{"rewrite-all": true}}')"""):
         query(sql)
         check_equal(f"types after {sql[:30]}", sorted(table.spark_rows(columns)), before)
-        check(f"shredded by {sql[:30]}", is_shredded(table))
+        check_equal(f"shredded by {sql[:30]}", is_shredded(table), table.spark_shreds)
         table.compare_members(f"{table.name}: {sql[:30]}")
 
 
@@ -208,20 +210,16 @@ def is_shredded(table):
     return False
 
 
-def fail_without_shredding_property(spark):
-    """Iceberg 1.12's vectorized reader cannot read shredded variants.  Spark avoids it only if the
-    table has the property, or the file has bounds for the variant.  We shred by default and record
-    no such bounds, so Spark fails.  doc/json.md says so.
-    """
-    table = Table(spark, "unannounced", LAKEFDW, {})
+def check_vectorized_reader_fails(table):
+    """Iceberg 1.12's vectorized reader fails even on Spark's own shredded files, if a query omits the variant."""
+    table.spark.vectorized(True)
     failure = ""
     try:
-        table.insert(LAKEFDW, 0)
+        table.spark_rows("id")
     except Py4JJavaError as error:
         failure = str(error)
-    check("Spark fails without the property", "Unsupported variant: shredded" in failure, failure)
-    query(f"SELECT lake.set_properties('{table.name}', '{json.dumps(SHREDS)}')")
-    table.compare("setting the property")
+    check("the vectorized reader fails", "Unsupported variant: shredded" in failure, failure)
+    table.spark.vectorized(False)
 
 
 def modes(mode):
@@ -236,8 +234,6 @@ def main():
     spark.run("SET spark.sql.codegen.wholeStage = false")
     spark.run("SET spark.sql.codegen.factoryMode = NO_CODEGEN")
     spark.run("CREATE NAMESPACE v3")
-    fail_without_shredding_property(spark)
-    spark.vectorized(False)
     for name, first, second, mode in (("vectors", SPARK, LAKEFDW, "merge-on-read"),
                                       ("our_vectors", LAKEFDW, SPARK, "merge-on-read"),
                                       ("copies", LAKEFDW, SPARK, "copy-on-write")):
@@ -248,6 +244,7 @@ def main():
     table = Table(spark, "shredded", SPARK, SHREDS)
     table.insert(SPARK, 0)
     check("Spark shreds variants", is_shredded(table))
+    check_vectorized_reader_fails(table)
     take_turns(Table(spark, "both_shred", SPARK, SHREDS | modes("copy-on-write")), LAKEFDW, SPARK, False)
     table.change(LAKEFDW, "UPDATE @ SET n = n + 1 WHERE id % 3 = 0")
     keep_types(Table(spark, "typed", SPARK, {}))

@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/random.h"
 #include "iceberg/metadata/schema_json.h"
+#include "iceberg/update/column_properties.h"
 #include "iceberg/update/layout_update.h"
 #include "iceberg/update/schema_update.h"
 #include "iceberg/update/table_creation.h"
@@ -105,6 +106,8 @@ build_updates(LakeArena *arena, const TableCreation *creation)
 		updates_add(updates, location);
 	}
 	add_definition(updates, creation);
+	if (schema_has_variant_column(creation->schema) && !has_property(creation, SHRED_VARIANTS))
+		updates_change_properties(updates, &(KeyValue) {SHRED_VARIANTS, "true"}, 1);
 	creation_add_properties(updates, creation);
 	return updates;
 }
