@@ -94,32 +94,12 @@ SELECT FROM lake.rewrite_data_files('t', options => '{"rewrite-all": true}');
 SELECT shredded('t'), differences('t');
 SELECT FROM lake.set_properties('t', '{"write.parquet.shred-variants": "perhaps"}');
 
--- Some readers rely on the property, so a table that lacks it is not shredded.
-CREATE FUNCTION shreds(t regclass) RETURNS text
-  RETURN (SELECT value FROM lake.properties(t) WHERE key = 'write.parquet.shred-variants');
-SELECT FROM lake.unset_properties('t', '{write.parquet.shred-variants}');
-ALTER TABLE t ADD x jsonb OPTIONS (lake_type 'variant');
-SELECT FROM lake.rewrite_data_files('t', options => '{"rewrite-all": true}');
-SELECT shreds('t'), shredded('t');
-ALTER TABLE t DROP x;
-
--- The first variant column sets it, unless it has a value.
+-- Only a table that is created with a variant gets the property.  Without it, nothing is shredded.
 CREATE TABLE later (id int) USING iceberg WITH (server = variant_writes, format_version = 3);
-SELECT shreds('small'), shreds('later');
-BEGIN;
-SELECT FROM lake.set_properties('later', '{"write.parquet.shred-variants": "false"}');
 ALTER TABLE later ADD v jsonb OPTIONS (lake_type 'variant');
 INSERT INTO later VALUES (1, '{"k_a": 1}');
-COMMIT;
-SELECT shreds('later'), shredded('later');
-ALTER TABLE later DROP v;
-TRUNCATE later;
-SELECT FROM lake.unset_properties('later', '{write.parquet.shred-variants}');
-BEGIN;
-ALTER TABLE later ADD v jsonb OPTIONS (lake_type 'variant');
-INSERT INTO later VALUES (1, '{"k_a": 1}');
-COMMIT;
-SELECT shreds('later'), shredded('later');
+SELECT shredded('later');
+SELECT t, value FROM unnest('{small, later}'::regclass[]) t, lake.properties(t) WHERE key = 'write.parquet.shred-variants';
 
 -- Delta's property turns it on, and adds the table feature.
 CREATE TABLE d (:columns) USING delta WITH (server = variant_writes);
@@ -135,6 +115,7 @@ CREATE TABLE converted USING iceberg WITH (server = variant_writes) AS TABLE hea
 SELECT snapshot_id AS strings FROM lake.snapshots('converted') \gset
 ALTER TABLE converted ALTER v OPTIONS (lake_type 'variant');
 ALTER TABLE converted OPTIONS (format_version '3');
+SELECT FROM lake.set_properties('converted', '{"write.parquet.shred-variants": "true"}');
 ALTER TABLE converted ALTER v OPTIONS (lake_type 'variant');
 SELECT lake_type('converted'), shredded('converted'), differences('converted');
 SELECT FROM lake.rollback_to_snapshot('converted', :strings, definition => true);
@@ -158,6 +139,7 @@ SELECT lake.mirror('heap', 'variant_writes');
 CALL lake.refresh_mirrors('heap');
 ALTER TABLE heap_lake ALTER v OPTIONS (lake_type 'variant');
 ALTER TABLE heap_lake OPTIONS (format_version '3');
+SELECT FROM lake.set_properties('heap_lake', '{"write.parquet.shred-variants": "true"}');
 ALTER TABLE heap_lake ALTER id OPTIONS (lake_type 'variant');
 ALTER TABLE heap_lake ALTER part OPTIONS (lake_type 'variant');
 ALTER TABLE heap_lake ALTER v OPTIONS (lake_type 'variant'), ALTER w OPTIONS (lake_type 'variant');

@@ -21,7 +21,7 @@ from checks import check, check_equal, check_no_problem, finish, literal
 
 WAREHOUSE = sys.argv[1]
 SPARK, LAKEFDW = "Spark", "lakefdw"
-# Both engines shred only with this property, which the tables that we create have.
+# Both engines shred only with this property, which we set in the tables that we create.
 SHREDS = {"write.parquet.shred-variants": "true"}
 DOCUMENTS = [None, True, 0, -129, 70000, 2 ** 40, 10 ** 30, 1.25, "", "é" * 100, [], {},
              list(range(300)), {"b": [1, None, {"a": False}], "a": "x", "é": -0.001},

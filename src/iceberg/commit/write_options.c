@@ -374,7 +374,7 @@ set_parquet(const LakeTable *table, WriteOptions *options)
 							   2097152);
 	options->bloom_max_bytes = (size_t)
 		iceberg_property_int64(table, "write.parquet.bloom-filter-max-bytes", 32, 0);
-	options->shreds_variants = iceberg_property_bool(table, "write.parquet.shred-variants", false);
+	options->shreds_variants = iceberg_property_bool(table, PROPERTY_SHRED_VARIANTS, false);
 	options->target_file_bytes = (uint64_t)
 		iceberg_property_int64(table, "write.target-file-size-bytes", 1,
 							   INT64_C(536870912));

@@ -8,6 +8,9 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "table/format.h"
 
+/* Whether writers shred variants.  It is off by default, because not all readers can read them. */
+#define PROPERTY_SHRED_VARIANTS "write.parquet.shred-variants"
+
 /*
  * Returns the value of a property, or NULL if it is unset or null.  Throws
  * CORRUPT if the value is malformed: not a string, or containing a NUL.

@@ -1,5 +1,5 @@
 /*
- * Keeping the table properties that depend on columns in step with the schema.
+ * Keeping the table properties that contain column names in step with the schema.
  *
  * Iceberg spec, "Name Mapping Serialization".
  */
@@ -126,17 +126,6 @@ column_name_mapping(LakeArena *arena, const LakeTable *table, const LakeSchema *
 	return json_to_cstring(arena, json);
 }
 
-bool
-schema_has_variant_column(const LakeSchema *schema)
-{
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		if (schema->fields[i].type->kind == LAKE_VARIANT)
-			return true;
-	}
-	return false;
-}
-
 void
 column_properties_update(TableUpdates *updates, LakeArena *scratch,
 						 const LakeTable *head, const LakeSchema *schema)
@@ -149,9 +138,6 @@ column_properties_update(TableUpdates *updates, LakeArena *scratch,
 		follow_column(&pairs, scratch, &table->properties[i], head->schema, schema);
 	if (iceberg_property(head, NAME_MAPPING) != NULL)
 		add_pair(&pairs, NAME_MAPPING, column_name_mapping(scratch, head, schema));
-	if (schema_has_variant_column(schema) && !schema_has_variant_column(head->schema) &&
-		iceberg_property(head, SHRED_VARIANTS) == NULL)
-		add_pair(&pairs, SHRED_VARIANTS, "true");
 	updates_change_properties(updates, (const void *) pairs.data,
 							  (int) (pairs.len / sizeof(KeyValue)));
 }

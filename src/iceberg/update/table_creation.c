@@ -7,8 +7,8 @@
 
 #include "base/json.h"
 #include "base/random.h"
+#include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/schema_json.h"
-#include "iceberg/update/column_properties.h"
 #include "iceberg/update/layout_update.h"
 #include "iceberg/update/schema_update.h"
 #include "iceberg/update/table_creation.h"
@@ -61,6 +61,22 @@ creation_add_properties(TableUpdates *updates, const TableCreation *creation)
 	updates_change_properties(updates, creation->properties, creation->property_count);
 }
 
+/*
+ * Turns on shredding for a table with a variant column, unless its definition decides.  This is not
+ * among the defaults, which also apply to the tables that other engines create through REST.
+ */
+static void
+enable_shredding(TableUpdates *updates, const TableCreation *creation)
+{
+	const KeyValue pair = {PROPERTY_SHRED_VARIANTS, "true"};
+	bool		has_variant = false;
+
+	for (int i = 0; i < creation->schema->field_count; i++)
+		has_variant |= creation->schema->fields[i].type->kind == LAKE_VARIANT;
+	if (has_variant && !has_property(creation, pair.key))
+		updates_change_properties(updates, &pair, 1);
+}
+
 /* Adds the schema, the partition spec and the sort order. */
 static void
 add_definition(TableUpdates *updates, const TableCreation *creation)
@@ -106,8 +122,7 @@ build_updates(LakeArena *arena, const TableCreation *creation)
 		updates_add(updates, location);
 	}
 	add_definition(updates, creation);
-	if (schema_has_variant_column(creation->schema) && !has_property(creation, SHRED_VARIANTS))
-		updates_change_properties(updates, &(KeyValue) {SHRED_VARIANTS, "true"}, 1);
+	enable_shredding(updates, creation);
 	creation_add_properties(updates, creation);
 	return updates;
 }
