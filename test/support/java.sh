@@ -4,6 +4,8 @@
 
 # The version of Java for all programs that can run on it
 JAVA_VERSION=25
+# The user's JAVA_HOME, which engines.sh replaces
+export USER_JAVA_HOME=${USER_JAVA_HOME:-${JAVA_HOME:-}}
 
 # find_jdk MAJOR: prints the home of a JDK of that version.  Takes it from conda-forge if the
 # system has none.
@@ -11,7 +13,7 @@ find_jdk()
 {
 	local home
 
-	for home in ${JAVA_HOME:+"$JAVA_HOME"} /usr/lib/jvm/*; do
+	for home in "$USER_JAVA_HOME" /usr/lib/jvm/*; do
 		if [ -x "$home/bin/javac" ] && grep -qs "^JAVA_VERSION=\"$1[.\"]" "$home/release"; then
 			echo "$home"
 			return
