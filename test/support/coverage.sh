@@ -27,6 +27,11 @@ test/support/run_tests.sh "$@" || status=1
 find "$GCOV_PREFIX" -type f -empty -delete
 cp -r "$GCOV_PREFIX/$BUILD" .
 
+# The Makefile may have chosen clang, whose counters gcov cannot read.
+if readelf -p .comment lakefdw.so | grep -q clang; then
+	test/support/deps.sh llvm-22
+	export GCOV="llvm-cov-22 gcov"
+fi
 gcovr -j "$(nproc)" --root . --filter src/ --exclude src/pg/testing/ \
 	--txt $BUILD/lines.txt --csv $BUILD/files.csv $BUILD/{core,server,injection,program}
 awk -F , 'NR > 1 {
