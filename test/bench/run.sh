@@ -31,9 +31,6 @@ fi
 [[ " ${*:-transforms} " != *" transforms "* ]] ||
 	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
 		"duckdb-extension-ducklake==$DUCKDB_ICEBERG_VERSION"
-[[ ! " ${*:-export} " =~ \ (export|imports)\  ]] ||
-	retry "$DUCKDB_ICEBERG_PYTHON" -m pip install --quiet --no-deps \
-		"duckdb-extension-httpfs==$DUCKDB_ICEBERG_VERSION"
 
 finish()
 {

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Writes valid tables and responses whose lists and maps are long; see limits.c.
 
     make_large.py DIRECTORY

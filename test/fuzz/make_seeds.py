@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Writes the seed inputs for fuzz_parquet, fuzz_footer and fuzz_page.
 
     make_seeds.py CORPUS_DIRECTORY

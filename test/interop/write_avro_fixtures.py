@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Writes test/data/avro, which test/unit/avro/test_avro_reader.c reads.
 
 fastavro 1.13.1 writes one manifest per codec, all with the same 120 entries,

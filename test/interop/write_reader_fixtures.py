@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Writes test/data/reader, for test/unit/data/read/test_task_reader.c.
 
     write_reader_fixtures.py [DIRECTORY]        needs pyarrow and fastavro

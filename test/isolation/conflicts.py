@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The commit conflict matrix, and its test.
 
     conflicts.py write STRIDE           print an isolation spec

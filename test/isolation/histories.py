@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Check random concurrent histories of one table against a model.
 
     histories.py write SEED COUNT           print them as an isolation spec

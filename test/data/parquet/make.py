@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Writes the Parquet files in this directory, using pyarrow and DuckDB.
 
 All contain the 600 rows that test/unit/parquet/read/test_parquet_files.c
