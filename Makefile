@@ -85,7 +85,7 @@ GATEWAY_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(GATEWAY_PACKAGES) 2>/dev/null
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
 SHLIB_LINK = $(USER_LDFLAGS) $(CFLAGS_EXTRA) $(CORE_LIBRARY) $(CORE_LIBS) \
-	-Wl,--version-script=src/lakefdw.map
+	-Wl,--build-id,--version-script=src/lakefdw.map
 EXTRA_CLEAN = $(BUILD) build-arm64 build-asan build-coverage build-fast build-fuzz results
 
 # Bitcode would need clang, and scans gain nothing from JIT inlining.
@@ -154,8 +154,8 @@ $(BUILD)/program/%.o: src/%.c
 	$(CC) $(HARDENING) $(CORE_CFLAGS) $(GATEWAY_CFLAGS) -c $< -o $@
 
 $(GATEWAY): $(GATEWAY_OBJECTS)
-	$(CC) $(USER_CFLAGS) $(CFLAGS_EXTRA) -pie -pthread -Wl,-z,relro,-z,now $(USER_LDFLAGS) \
-		$^ $(GATEWAY_LIBS) -o $@
+	$(CC) $(USER_CFLAGS) $(CFLAGS_EXTRA) -pie -pthread -Wl,--build-id,-z,relro,-z,now \
+		$(USER_LDFLAGS) $^ $(GATEWAY_LIBS) -o $@
 
 install-gateway: $(GATEWAY)
 	$(MKDIR_P) '$(DESTDIR)$(bindir)'
