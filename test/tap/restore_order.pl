@@ -234,17 +234,21 @@ ok(poll('the error', sub { sql('copy', 'SELECT last_error FROM lake.mirrors') =~
 my $as_dump = 'SET check_function_bodies = off; SET row_security = off;';
 like(error_of('copy', "$as_dump DELETE FROM filed"), qr/might be a copy/, 'a restore cannot change a restored table');
 
+# The worker can compact the first five files before the sixth is written, which leaves two.
 sql('copy', qq{SELECT lake.set_properties('hosted', '{"lakefdw.maintenance.enabled": "true"}');}
 	  . 'INSERT INTO hosted VALUES (1);' x 6 . "CALL lake.refresh_mirrors('source'); INSERT INTO source VALUES (4)");
-ok(poll('the compaction', sub { sql('copy', "SELECT count(*) FROM lake.files('hosted')") == 1 }),
-	'a table with files of its own is maintained without a claim');
+ok(poll('the compaction', sub { sql('copy', "SELECT count(*) FROM lake.files('hosted')") <= 2 }),
+	'a table with files of its own is maintained without a claim')
+  or diag(sql('copy', 'TABLE lake.maintenance_log'));
 ok(poll('the refresh', sub { sql('copy', "SELECT count(*) FROM lake.at(NULL::source_lake, ref => 'main')") == 2 }),
 	'... and such a mirror is refreshed');
 
-# Restoring one table into the database that has its lake table needs no claim.
+# Restoring one table into the database that has its lake table needs no claim.  A run that meets
+# the restore's lock is postponed, and counts as incomplete until the next one.
 my ($definition) = run_command([ 'pg_dump', '--schema-only', '-t', 'hosted', '-d', $node->connstr('copy') ]);
 sql('copy', "DROP FOREIGN TABLE hosted; $definition");
-is(sql('copy', sprintf $obstacle, 'hosted'), '', 'a table that is restored beside its catalog entry is maintained');
+ok(poll('a complete run', sub { sql('copy', sprintf $obstacle, 'hosted') eq '' }),
+	'a table that is restored beside its catalog entry is maintained');
 
 # ---- what does not release the catalog ----
 
