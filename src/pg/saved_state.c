@@ -61,7 +61,10 @@ enum
 	STATE_COLUMNS
 };
 
-/* A row of this kind has no entry.  It gives even a dump without state a version. */
+/*
+ * A row of this kind comes first, and gives even a dump without state a version.  If there are
+ * tiered mirrors, its entry lists their tables.  Version 0.9.0 neither writes nor reads that.
+ */
 #define KIND_VERSION "version"
 
 /* The entries of this kind have the columns of lake.mirror_dump, and no table. */
@@ -235,6 +238,51 @@ entry_from_row(TupleTableSlot *row)
 	return DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(json->data)));
 }
 
+/* Returns the entry of KIND_VERSION for a list of table names, or NULL if it is empty. */
+static Jsonb *
+entry_from_names(const List *names)
+{
+	StringInfo	json = makeStringInfo();
+
+	if (names == NIL)
+		return NULL;
+	appendStringInfoString(json, "{\"mirror_tables\": [");
+	foreach_ptr(const char, name, names)
+	{
+		if (foreach_current_index(name) > 0)
+			appendStringInfoString(json, ", ");
+		escape_json(json, name);
+	}
+	appendStringInfoString(json, "]}");
+	return DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(json->data)));
+}
+
+/* Returns the table names in an entry of KIND_VERSION, which may be NULL or have any form. */
+static List *
+names_from_entry(Jsonb *entry)
+{
+	static const char key[] = "mirror_tables";
+	List	   *names = NIL;
+	JsonbValue *array;
+	JsonbContainer *items;
+
+	if (entry == NULL || !JB_ROOT_IS_OBJECT(entry))
+		return NIL;
+	array = getKeyJsonValueFromContainer(&entry->root, key, strlen(key), NULL);
+	if (array == NULL || array->type != jbvBinary || !JsonContainerIsArray(array->val.binary.data))
+		return NIL;
+	items = array->val.binary.data;
+	for (uint32 i = 0; i < JsonContainerSize(items); i++)
+	{
+		const JsonbValue *item = getIthJsonbValueFromContainer(items, i);
+
+		CHECK_FOR_INTERRUPTS();
+		if (item->type == jbvString)
+			names = lappend(names, pnstrdup(item->val.string.val, item->val.string.len));
+	}
+	return names;
+}
+
 /* The entries of version 0.8.0 also have numbers and booleans. */
 static char *
 value_text(JsonbValue *value)
@@ -285,16 +333,24 @@ typedef struct Dump
 	MemoryContext scratch;		/* is reset after each row */
 } Dump;
 
+/* Adds a row to the result.  entry may be NULL. */
+static void
+dump_entry(const Dump *dump, const char *kind, Jsonb *entry)
+{
+	Datum		values[STATE_COLUMNS] = {
+		dump->version, CStringGetTextDatum(kind), JsonbPGetDatum(entry)
+	};
+	bool		nulls[STATE_COLUMNS] = {[STATE_ENTRY] = entry == NULL};
+
+	tuplestore_putvalues(dump->result->setResult, dump->result->setDesc, values, nulls);
+}
+
 static void
 dump_row(const Dump *dump, const char *kind, TupleTableSlot *row)
 {
 	MemoryContext caller = MemoryContextSwitchTo(dump->scratch);
-	Datum		values[STATE_COLUMNS] = {dump->version, CStringGetTextDatum(kind)};
-	bool		nulls[STATE_COLUMNS] = {[STATE_ENTRY] = row == NULL};
 
-	if (row != NULL)
-		values[STATE_ENTRY] = JsonbPGetDatum(entry_from_row(row));
-	tuplestore_putvalues(dump->result->setResult, dump->result->setDesc, values, nulls);
+	dump_entry(dump, kind, entry_from_row(row));
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(dump->scratch);
 }
@@ -335,7 +391,7 @@ lakefdw_dump_state(PG_FUNCTION_ARGS)
 	};
 
 	InitMaterializedSRF(fcinfo, 0);
-	dump_row(&dump, KIND_VERSION, NULL);
+	dump_entry(&dump, KIND_VERSION, entry_from_names(mirror_dump_table_names()));
 	for (int i = 0; i < lengthof(kinds); i++)
 	{
 		if (has_privilege(find_relation(kinds[i].guard_schema, kinds[i].guard), ACL_SELECT))
@@ -393,7 +449,9 @@ restore_entry(const char *name, Jsonb *entry, Restore *restore)
 		mirror_restore_row(row_from_entry(format, entry, restore->estate));
 		table_close(format, AccessShareLock);
 	}
-	else if (strcmp(name, KIND_VERSION) != 0)
+	else if (strcmp(name, KIND_VERSION) == 0)
+		mirror_restore_lock_tables(names_from_entry(entry));
+	else
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("unrecognized kind \"%s\" in lake.saved_state", name));

@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 use Lake;
+use LakeWrite;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -122,6 +123,69 @@ foreach my $arguments ([ 'dump-Fc', '--single-transaction' ], [ 'dump-Fc', '-j4'
 	new_database();
 	check_restored("pg_restore @$arguments", restore(@$arguments));
 }
+
+# Returns the options with which pg_restore restores only the items for which a function is true.
+sub selection
+{
+	my ($is_wanted) = @_;
+	my ($contents) = run_command([ 'pg_restore', '-l', "$dir/dump-Fc" ]);
+
+	write_file("$dir/list", join "\n", grep { $is_wanted->() } split /\n/, $contents);
+	return ('-L', "$dir/list");
+}
+
+# In a parallel restore, another job can lock any of the tables, and then need the others, as for a
+# trigger or a policy.  The job for lake.saved_state must hold none of them while it waits.  Nor
+# may it need a partition, since the job that loads one locks it before its parent.
+foreach my $first ('app.plain', 'shop.parts', 'shop.plain_lake')
+{
+	my $later = qr/ TRIGGER |MATERIALIZED VIEW DATA/;
+
+	new_database();
+	my $errors = restore('dump-Fc', selection(sub { !/$later/ && !/saved_state/ }));
+	my $job = open_session($node, "\\connect $database");
+	my $loader = open_session($node, "\\connect $database");
+
+	# If the restore does need a partition, the timeout ends the wait.
+	do_sql($loader, "SET idle_in_transaction_session_timeout = '3min'; BEGIN; LOCK app.parts_rest;");
+	do_sql($job, "BEGIN; SELECT FROM ONLY $first LIMIT 0;");
+	my $command = [ 'pg_restore', '-d', $node->connstr($database), "$dir/dump-Fc", selection(sub { /saved_state/ }) ];
+	my $restore = IPC::Run::start($command, '>&', \my $output);
+
+	wait_until($node, 'EXISTS (SELECT FROM pg_locks WHERE NOT granted)');
+	is(sql("SELECT count(*) FROM pg_locks WHERE granted AND mode = 'AccessExclusiveLock'
+		AND locktype = 'relation' AND pid IN (SELECT pid FROM pg_locks WHERE NOT granted)"),
+		0, "a restore that waits for $first holds no other table");
+	do_sql($job, 'COMMIT;');
+	$restore->finish;
+	is(do_sql($loader, 'SELECT 1; COMMIT;'), 1, '... and needs no partition');
+	$_->{handle}->finish foreach $job, $loader;
+	check_restored("a restore that has waited for $first", $errors . $output . restore('dump-Fc', selection(sub { /$later/ })));
+}
+
+# A dump with INSERT commands restores each mirror in a transaction of its own.
+{
+	my $is_state = qr/^INSERT INTO lake\.saved_state .*\n/m;
+	my $script = slurp("$dir/dump--inserts");
+	my @mirrors = grep { /'mirrors'/ } $script =~ /$is_state/g;
+
+	new_database();
+	restore('dump-Fc', selection(sub { !/ TRIGGER |MATERIALIZED VIEW DATA|saved_state/ }));
+	my $job = open_session($node, "\\connect $database");
+	my $restore = open_session($node, "\\connect $database");
+
+	do_sql($job, 'BEGIN; SELECT FROM app.plain;');
+	send_sql($restore, join '', @mirrors);
+	wait_until($node, 'EXISTS (SELECT FROM pg_locks WHERE NOT granted)');
+	is(do_sql($job, 'SELECT count(*) > 0 FROM app.plain_lake; COMMIT;') . result_of($restore), 't',
+		'a single row does not hold its mirror while it waits for the source');
+	$_->{handle}->finish foreach $job, $restore;
+}
+
+# The list of tables comes from the dump, and may have been edited.
+is(messages("INSERT INTO lake.saved_state VALUES ('0.10.0', 'version', '$_')"), '', "the entry $_ is harmless")
+  foreach '1', '[]', '{"mirror_tables": 1}', '{"mirror_tables": {"a": 1}}',
+  '{"mirror_tables": [null, [], "", "no.such", "a.b.c.d", "12", "app.plain", "app.plain"]}';
 
 new_database('TEMPLATE original');
 unlike(messages(for_all('DROP TABLE % CASCADE')), qr/ERROR/, 'a copy of the database can drop the tables');

@@ -36,6 +36,7 @@
 #include "pg/util/compat_backend.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
@@ -472,20 +473,10 @@ policies_equal(const Mirror *a, const Mirror *b)
 void
 mirror_lock_exclusively(const Mirror *mirror)
 {
-	Oid			tables[] = {mirror->source, mirror->target};
-
-	if (!mirror_is_transparent(mirror))
-	{
+	if (mirror_is_transparent(mirror))
+		lock_relations_together(list_make2_oid(mirror->source, mirror->target));
+	else
 		LockRelationOid(mirror->target, AccessExclusiveLock);
-		return;
-	}
-	for (int first = 0;; first = 1 - first)
-	{
-		LockRelationOid(tables[first], AccessExclusiveLock);
-		if (ConditionalLockRelationOid(tables[1 - first], AccessExclusiveLock))
-			return;
-		UnlockRelationOid(tables[first], AccessExclusiveLock);
-	}
 }
 
 void

@@ -13,6 +13,10 @@
  *
  * 3. Nothing shows whether a restore is complete, or whether its parts come from one dump.  So the
  * lake table of a tiered mirror is not written until the claim has compared it with the source.
+ *
+ * 4. One transaction restores the rows of all mirrors.  Meanwhile, the other jobs of a parallel
+ * restore lock the same tables in any order, as for a policy with a subquery.  To avoid a deadlock,
+ * the dump first names all tables, and the transaction locks them together.
  */
 #include "postgres.h"
 
@@ -52,6 +56,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -253,9 +258,46 @@ lock_queue(const Mirror *mirror)
 }
 
 /*
- * Dumps each mirror, provided that the user can also read lake.catalog_identity.  The privilege on
- * the source is not enough, because a queue has the keys of deleted rows too.
+ * May the user dump any mirror, which needs SELECT on lake.catalog_identity?  The privilege on the
+ * source is not enough, because a queue has the keys of deleted rows too.
  */
+static bool
+may_dump_mirrors(void)
+{
+	return may_read(get_relname_relid("catalog_identity", get_namespace_oid("lake", false)));
+}
+
+/* Appends the qualified name of a table, unless it has just been dropped. */
+static List *
+append_table_name(List *names, Oid relid)
+{
+	const char *schema = get_namespace_name(get_rel_namespace(relid));
+	const char *name = get_rel_name(relid);
+
+	if (schema == NULL || name == NULL)
+		return names;
+	return lappend(names, quote_qualified_identifier(schema, name));
+}
+
+List *
+mirror_dump_table_names(void)
+{
+	List	   *names = NIL;
+
+	if (!may_dump_mirrors())
+		return NIL;
+	foreach_oid(target, mirror_targets(INT_MAX))
+	{
+		const Mirror *mirror = mirror_get(target);
+
+		if (mirror == NULL || mirror->tiering_column == NULL || !may_read(mirror->source))
+			continue;
+		names = append_table_name(names, mirror->target);
+		names = append_table_name(names, mirror->source);
+	}
+	return names;
+}
+
 void
 mirror_dump_rows(RowCallback callback, void *arg)
 {
@@ -263,7 +305,7 @@ mirror_dump_rows(RowCallback callback, void *arg)
 	Relation	format;
 	ListCell   *cell;
 
-	if (!may_read(get_relname_relid("catalog_identity", get_namespace_oid("lake", false))))
+	if (!may_dump_mirrors())
 		return;
 	format = extension_table_open("mirror_dump", AccessShareLock);
 	output.slot = MakeSingleTupleTableSlot(RelationGetDescr(format), &TTSOpsVirtual);
@@ -311,6 +353,59 @@ throw_mismatch(void)
 			errmsg("the dump does not match the tables of the mirror"));
 }
 
+/* Returns the OID of the table that a text names, or raises an error. */
+static Oid
+find_table(Datum name)
+{
+	return DatumGetObjectId(DirectFunctionCall1(regclassin,
+												CStringGetDatum(TextDatumGetCString(name))));
+}
+
+/* Exclusively locks those of the tables that the user owns, without waiting while it holds any. */
+static void
+lock_own_tables(const List *relids)
+{
+	List	   *own = NIL;
+
+	foreach_oid(relid, relids)
+	{
+		if (privilege_is_owner(relid, GetUserId()))
+			own = lappend_oid(own, relid);
+	}
+	lock_relations_together(own);
+}
+
+typedef struct TableLookup
+{
+	const char *name;
+	Oid			relid;
+} TableLookup;
+
+/* lake_try callback: sets the relid of the TableLookup arg. */
+static void
+look_up_table(void *arg)
+{
+	TableLookup *lookup = arg;
+
+	lookup->relid = find_table(CStringGetTextDatum(lookup->name));
+}
+
+void
+mirror_restore_lock_tables(const List *names)
+{
+	List	   *relids = NIL;
+
+	foreach_ptr(const char, name, names)
+	{
+		TableLookup lookup = {name};
+
+		/* Skip a table that cannot be found.  The row of its mirror warns. */
+		if (lake_try(look_up_table, &lookup) == NULL)
+			relids = lappend_oid(relids, lookup.relid);
+	}
+	lock_own_tables(relids);
+}
+
 /*
  * Checks a dump's request to connect a foreign table with a source, and returns the locked mirror,
  * which may be detached.  Raises 42501 unless the user owns both, and 55000 unless they match.
@@ -318,10 +413,16 @@ throw_mismatch(void)
 static Mirror *
 lock_requested(Oid target, Oid source)
 {
-	Mirror	   *mirror;
+	Mirror	   *mirror = mirror_get(target);
 	bool		is_taken;
 	ListCell   *cell;
 
+	/*
+	 * Lock a source that will become transparent together with its mirror. A
+	 * trigger, or a dump with INSERT commands, has a transaction of its own.
+	 */
+	if (mirror != NULL && mirror->is_transparent)
+		lock_own_tables(list_make2_oid(source, target));
 	mirror_lock_own_table(target, AccessExclusiveLock);
 	mirror_lock_own_table(source, AccessShareLock);
 	mirror = mirror_get(target);
@@ -619,14 +720,6 @@ restore_entries(void *arg)
 	ExecDropSingleTupleTableSlot(entry);
 	table_close(queue, NoLock);
 	identity_restore(&caller);
-}
-
-/* Returns the OID of the table that a text names, or raises an error. */
-static Oid
-find_table(Datum name)
-{
-	return DatumGetObjectId(DirectFunctionCall1(regclassin,
-												CStringGetDatum(TextDatumGetCString(name))));
 }
 
 /*

@@ -13,6 +13,17 @@
 extern void mirror_dump_rows(RowCallback callback, void *arg);
 
 /*
+ * Returns the qualified names of the tables that mirror_dump_rows() refers to, as palloc'd strings.
+ */
+extern List *mirror_dump_table_names(void);
+
+/*
+ * Exclusively locks those of the named tables that exist and that the current user owns.  A restore
+ * calls this with the result of mirror_dump_table_names(), before its first mirror_restore_row().
+ */
+extern void mirror_restore_lock_tables(const List *names);
+
+/*
  * Restores a row from mirror_dump_rows(), if the current user owns the tables.  Raises 55000 if it
  * names no tables, and reports other errors as warnings.
  */
