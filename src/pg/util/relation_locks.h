@@ -10,6 +10,8 @@
  * Locks a list of relation OIDs in ACCESS EXCLUSIVE mode, until the end of the transaction.  It
  * never waits for one while it holds another, so these locks cannot cause a deadlock among
  * themselves.  That does not cover locks which the transaction held before.  Checks no privileges.
+ *
+ * This waits for as long as any of the relations is in use, so overlapping readers can delay it.
  */
 extern void lock_relations_together(const List *relids);
 

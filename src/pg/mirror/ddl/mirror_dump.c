@@ -399,6 +399,8 @@ mirror_restore_lock_tables(const List *names)
 	{
 		TableLookup lookup = {name};
 
+		CHECK_FOR_INTERRUPTS();
+
 		/* Skip a table that cannot be found.  The row of its mirror warns. */
 		if (lake_try(look_up_table, &lookup) == NULL)
 			relids = lappend_oid(relids, lookup.relid);

@@ -13,7 +13,8 @@
 extern void mirror_dump_rows(RowCallback callback, void *arg);
 
 /*
- * Returns the qualified names of the tables that mirror_dump_rows() refers to, as palloc'd strings.
+ * Returns the qualified names of the tiered mirrors that the current user may dump, and of their
+ * sources, as palloc'd strings.
  */
 extern List *mirror_dump_table_names(void);
 
