@@ -195,6 +195,29 @@ is(restore('dump-Fc', '--schema-only'), '', 'a schema-only restore has no errors
 all_return("INSERT INTO % VALUES (6, '2000-01-01'), (7, '2999-01-01'); SELECT $IDS FROM %", '6 7',
 	'its tables have none of the original rows');
 
+# A dump grants USAGE on the server only after it has created the triggers.
+$node->safe_psql('postgres', 'CREATE DATABASE tenants; CREATE ROLE tenant');
+$database = 'tenants';
+sql("CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/tenants');
+	GRANT USAGE ON FOREIGN SERVER lake TO tenant; CREATE SCHEMA tenant AUTHORIZATION tenant; SET ROLE tenant;
+	CREATE TABLE tenant.t (id int PRIMARY KEY, at date); INSERT INTO tenant.t VALUES (1, '2000-01-01');
+	SELECT lake.mirror('tenant.t', 'lake'), lake.set_tiering('tenant.t', 'at', '90 days', transparent => true); $REFRESH");
+complaints('pg_dump', '--no-sync', '-Fc', '-d', $node->connstr('tenants'), '-f', "$dir/tenants.dump");
+new_database();
+is(restore('tenants.dump', '--schema-only'), '', "a schema-only restore of an ordinary role's table has no errors");
+is(sql("SET ROLE tenant; INSERT INTO tenant.t VALUES (2, '2000-01-01'); $REFRESH
+	SELECT $IDS, (SELECT transparent FROM lake.mirrors WHERE source IS NOT NULL) FROM tenant.t_lake"), '2|t',
+	'... and the table is mirrored and transparent');
+
+# Without its boundary, the lake table with the cold row must be neither overlooked nor overwritten.
+new_database();
+write_file("$dir/list", join "\n", grep { !/saved_state/ } split /\n/,
+	(run_command([ 'pg_restore', '-l', "$dir/tenants.dump" ]))[0]);
+restore('tenants.dump', '-L', "$dir/list");
+like(messages('TABLE tenant.t'), qr/ERROR/, 'a table that is restored without its boundary cannot be read');
+messages("$REFRESH $CLAIM $REFRESH");
+is(sql('SELECT state FROM lake.mirrors'), 'detached', '... and the claim detaches its mirror');
+
 # ---- a standby ----
 
 $node->backup('base');

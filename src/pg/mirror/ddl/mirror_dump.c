@@ -510,13 +510,23 @@ adopt(void *arg)
 	const Mirror *request = arg;
 	Mirror	   *mirror = lock_requested(request->target, request->source);
 	MirrorState state = mirror_state_read(mirror->target, NULL);
+	const ErrorData *error = NULL;
 
 	if (mirror->phase != MIRROR_DETACHED)
 		return;
 	if (mirror->tiering_column == NULL)
 		mirror->phase = MIRROR_PLAIN;
 	if (!state.is_tiered && !mirror_is_external(mirror))
-		(void) lake_try(examine_lake_table, mirror);
+		error = lake_try(examine_lake_table, mirror);
+
+	/*
+	 * Assume an empty lake table if the owner may not open it yet, because a
+	 * dump grants USAGE on the server last.  Queries and refreshes in this
+	 * phase check that assumption.
+	 */
+	if (error != NULL && error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE &&
+		mirror->tiering_column != NULL)
+		mirror->phase = MIRROR_SCHEMA_ONLY;
 
 	/*
 	 * Do not connect a loaded source to an empty lake table.  Without the
