@@ -200,14 +200,16 @@ $node->safe_psql('postgres', 'CREATE DATABASE tenants; CREATE ROLE tenant');
 $database = 'tenants';
 sql("CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/tenants');
 	GRANT USAGE ON FOREIGN SERVER lake TO tenant; CREATE SCHEMA tenant AUTHORIZATION tenant; SET ROLE tenant;
-	CREATE TABLE tenant.t (id int PRIMARY KEY, at date); INSERT INTO tenant.t VALUES (1, '2000-01-01');
+	CREATE TYPE tenant.pair AS (a int, b int);
+	CREATE TABLE tenant.t (id int PRIMARY KEY, at date, n int, d numeric(4, 2), p tenant.pair); INSERT INTO tenant.t VALUES (1, '2000-01-01');
 	SELECT lake.mirror('tenant.t', 'lake'), lake.set_tiering('tenant.t', 'at', '90 days', transparent => true); $REFRESH");
 complaints('pg_dump', '--no-sync', '-Fc', '-d', $node->connstr('tenants'), '-f', "$dir/tenants.dump");
 new_database();
 is(restore('tenants.dump', '--schema-only'), '', "a schema-only restore of an ordinary role's table has no errors");
-is(sql("SET ROLE tenant; INSERT INTO tenant.t VALUES (2, '2000-01-01'); $REFRESH
+is(sql("SET ROLE tenant; ALTER TABLE tenant.t ALTER n TYPE bigint USING n * 100, DROP p;
+	INSERT INTO tenant.t VALUES (2, '2000-01-01'); $REFRESH
 	SELECT $IDS, (SELECT transparent FROM lake.mirrors WHERE source IS NOT NULL) FROM tenant.t_lake"), '2|t',
-	'... and the table is mirrored and transparent');
+	'... and the table can be altered, and is mirrored and transparent');
 
 # Without its boundary, the lake table with the cold row must be neither overlooked nor overwritten.
 new_database();
@@ -215,6 +217,12 @@ write_file("$dir/list", join "\n", grep { !/saved_state/ } split /\n/,
 	(run_command([ 'pg_restore', '-l', "$dir/tenants.dump" ]))[0]);
 restore('tenants.dump', '-L', "$dir/list");
 like(messages('TABLE tenant.t'), qr/ERROR/, 'a table that is restored without its boundary cannot be read');
+like(messages("ALTER TABLE tenant.t $_"), qr/55000: tiering boundary .* is unknown/, "... and refuses $_")
+  foreach 'ADD added int NOT NULL DEFAULT 7', 'ALTER n TYPE bigint USING n * 100', 'ALTER n SET NOT NULL', 'DROP n';
+like(messages("ALTER TABLE tenant.t_lake ALTER d OPTIONS (lake_type 'string')"),
+	qr/55000: tiering boundary .* is unknown/, '... and another lake type');
+like(messages('DROP TYPE tenant.pair CASCADE'), qr/55000: tiering boundary .* is unknown/,
+	'... and the DROP of a column with its type');
 messages("$REFRESH $CLAIM $REFRESH");
 is(sql('SELECT state FROM lake.mirrors'), 'detached', '... and the claim detaches its mirror');
 

@@ -14,6 +14,7 @@
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_bind.h"
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/own_columns.h"
@@ -123,7 +124,7 @@ check_column(const Mirror *mirror, const TableChange *change, int index)
 		reject(change, NULL);
 	if (strings_equal(ddl_get_option(before->options, "lake_type"), lake_type))
 		return old_name == NULL;
-	if (is_identifying(mirror, name) || mirror_has_cold_rows(mirror))
+	if (is_identifying(mirror, name) || cold_rows_exist(mirror))
 		reject(change,
 			   psprintf("Column \"%s\" must keep its lake type, because it is in the key or has cold values.",
 						name));

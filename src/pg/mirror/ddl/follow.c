@@ -36,6 +36,7 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/ddl/type_users.h"
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/before_command.h"
 #include "pg/mirror/ddl/dropped_source.h"
 #include "pg/mirror/ddl/follow_tables.h"
@@ -165,7 +166,7 @@ check_dropped_column(const ObjectAddress *object)
 	const Mirror *mirror = object->classId == RelationRelationId && object->objectSubId > 0 ?
 		mirror_get(object->objectId) : NULL;
 
-	if (mirror != NULL && mirror_has_target(mirror) && mirror_has_cold_rows(mirror))
+	if (mirror != NULL && mirror_has_target(mirror) && cold_rows_exist(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot drop a column of mirror \"%s\" indirectly",

@@ -24,6 +24,7 @@
 #include "pg/ddl/table/ddl_cast.h"
 #include "pg/ddl/type_users.h"
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -292,7 +293,7 @@ set_columns_aside(const Mirror *mirror, const TableChange *change, const ColumnC
 
 		LockRelationOid(mirror->target, AccessExclusiveLock);
 		if (!strings_equal(old_name, name) && get_attnum(mirror->target, taken) > 0 &&
-			mirror_has_cold_rows(mirror))
+			cold_rows_exist(mirror))
 			names = lappend(names, cold_columns_set_aside(mirror, taken));
 	}
 	return names;
@@ -340,7 +341,7 @@ static List *
 alter_target(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns,
 			 const Node *statement)
 {
-	bool		writes_lake = columns->rewritten != NIL && mirror_has_cold_rows(mirror);
+	bool		writes_lake = columns->rewritten != NIL && cold_rows_exist(mirror);
 	List	   *kept;
 	ListCell   *cell;
 
@@ -396,7 +397,7 @@ check_not_null(const Mirror *mirror, const TableChange *change, const List *rewr
 	{
 		if (change->after.columns[i].not_null &&
 			(!change->before.columns[i].not_null || list_member_int(rewritten, i)) &&
-			mirror_has_cold_rows(mirror))
+			cold_rows_exist(mirror))
 			cold_columns_check_not_null(mirror, change->after.columns[i].key.attribute);
 	}
 }
@@ -437,7 +438,7 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 void
 follow_check_no_cold_rows(const Mirror *mirror)
 {
-	if (mirror_has_cold_rows(mirror))
+	if (cold_rows_exist(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"",
@@ -464,7 +465,7 @@ follow_attributes(const Mirror *mirror, const TableChange *type)
 		const char *name = type->after.columns[i].key.attribute;
 		bool		is_unfollowable;
 
-		if (strings_equal(old_name, name) || !mirror_has_cold_rows(mirror))
+		if (strings_equal(old_name, name) || !cold_rows_exist(mirror))
 			continue;
 		if (old_name == NULL)
 			is_unfollowable = list_member_oid(range_users(get_rel_type_id(type->relid)),

@@ -41,6 +41,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/mirror_objects.h"
@@ -455,18 +456,6 @@ lock_requested(Oid target, Oid source)
 	return mirror;
 }
 
-/* Opens the lake table as its owner.  Before the claim, its metadata file may be missing. */
-static const LakeRelation *
-open_lake_table(const Mirror *mirror)
-{
-	SavedIdentity caller = refresh_become_owner(mirror);
-	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
-	const LakeRelation *relation = lake_relation_open(mirror->target, &how);
-
-	identity_restore(&caller);
-	return relation;
-}
-
 /*
  * lake_try callback: corrects the phase of the Mirror arg from its lake table.  A tiered mirror
  * whose table is empty has no cold rows.  One whose table may have cold rows must stay detached.
@@ -475,7 +464,7 @@ static void
 examine_lake_table(void *arg)
 {
 	Mirror	   *mirror = arg;
-	const LakeRelation *relation = open_lake_table(mirror);
+	const LakeRelation *relation = cold_rows_open_table(mirror);
 
 	if (relation->snapshot == NULL && mirror->tiering_column != NULL)
 		mirror->phase = MIRROR_SCHEMA_ONLY;
@@ -521,8 +510,8 @@ adopt(void *arg)
 
 	/*
 	 * Assume an empty lake table if the owner may not open it yet, because a
-	 * dump grants USAGE on the server last.  Queries and refreshes in this
-	 * phase check that assumption.
+	 * dump grants USAGE on the server last.  Queries, refreshes and DDL in
+	 * this phase check that assumption.
 	 */
 	if (error != NULL && error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE &&
 		mirror->tiering_column != NULL)
@@ -813,7 +802,7 @@ finish_restore(void *arg)
 		mirror_store(mirror);
 		mirror_warn_detached(mirror, _("It has not been restored together with a source."));
 	}
-	else if (mirror->phase == MIRROR_SCHEMA_ONLY && open_lake_table(mirror)->snapshot != NULL)
+	else if (mirror->phase == MIRROR_SCHEMA_ONLY && cold_rows_open_table(mirror)->snapshot != NULL)
 		attach_release_source(mirror, _("Its tiering boundary has not been restored."));
 }
 
