@@ -8,8 +8,9 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
+# No worker runs at first, because its snapshot would postpone the deletions that check.sql expects.
 my $node = lake_node('previous', "shared_preload_libraries = 'lakefdw'", 'lakefdw.maintenance_naptime = 100ms',
-	'lakefdw.auto_maintenance = off', 'lakefdw.mirror_interval = 0');
+	'lakefdw.maintenance_max_workers = 0');
 my $scripts = dirname($ENV{LAKE_DIR}) . '/dumps';
 my $temp = PostgreSQL::Test::Utils::tempdir();
 my $create = "CREATE EXTENSION lakefdw VERSION '0.9.0';";
@@ -133,7 +134,7 @@ is(sql('postgres', "SELECT FROM lake.rollback_to_snapshot('t', " . sprintf($head
 	TABLE t ORDER BY id'), "1|0\n2|0", 'a rollback works');
 
 $node->append_conf('postgresql.conf',
-	"lakefdw.auto_maintenance = on\nlakefdw.mirror_interval = 100ms\nlakefdw.deletion_delay = 0");
+	"lakefdw.maintenance_max_workers = 2\nlakefdw.mirror_interval = 100ms\nlakefdw.deletion_delay = 0");
 $node->reload;
 
 my $next_id = 10;
