@@ -113,9 +113,11 @@ clean:
 endif
 
 # The source is C23, which the gcc of Debian 12 does not know.  "make deps" installs CLANG there.
+# The server can also name an older compiler than the gcc that "make deps" has tested.
 CLANG = clang-22
-ifeq ($(shell $(CC) -std=c23 -E -x c /dev/null >/dev/null 2>&1 && echo yes),)
-CC = $(CLANG)
+knows_c23 = $(shell $(1) -std=c23 -E -x c /dev/null >/dev/null 2>&1 && echo yes)
+ifeq ($(call knows_c23,$(CC)),)
+CC := $(if $(call knows_c23,gcc),gcc,$(CLANG))
 endif
 
 .PHONY: core deps deb dist docs install-gateway uninstall-gateway remove-obsolete FORCE
