@@ -100,7 +100,11 @@ def own_queries(suite):
 
 
 def tpcds_queries(files):
-    return [Query(f"q{number:02}", text, text)
+    """Reads the TPC-DS queries.  DuckDB divides in floating point, where Q78's ratio of 23 / 40
+    is just below 0.575 and would be rounded down, so its text casts that ratio to a decimal.
+    """
+    ratio = "(ss_qty*1.00)/(coalesce(ws_qty,0)+coalesce(cs_qty,0))"
+    return [Query(f"q{number:02}", text, text.replace(ratio, f"({ratio})::decimal(18, 9)"))
             for number, text in json.loads((files / "queries.json").read_text("utf-8"))]
 
 
