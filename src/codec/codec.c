@@ -19,6 +19,9 @@
 
 #define NO_PARQUET_ID	(-1)
 
+/* See level_for_size(). */
+#define MIN_HUFFMAN_BYTES 1024
+
 typedef struct CodecEntry
 {
 	const char *name;			/* for messages */
@@ -249,6 +252,19 @@ codec_check_level(LakeCodec codec, int32_t level)
 	return codecs[codec].levels.highest != 0;
 }
 
+/*
+ * Returns the level at which to compress size bytes.  By default, zstd gets a negative level for a
+ * short input, which turns off Huffman coding.  That costs a few hundred bytes at most, whereas
+ * reading the Huffman tables took most of the time of decompressing a small file's pages.
+ */
+static int
+level_for_size(LakeCodec codec, int32_t level, size_t size)
+{
+	if (codec == CODEC_ZSTD && level == CODEC_DEFAULT_LEVEL && size < MIN_HUFFMAN_BYTES)
+		return -1;
+	return checked_level(codec, level);
+}
+
 void
 codec_compress_append(CodecContext *context, LakeCodec codec, int32_t level,
 					  const void *src, size_t src_size, LakeBuffer *dst)
@@ -257,7 +273,7 @@ codec_compress_append(CodecContext *context, LakeCodec codec, int32_t level,
 		lake_throw(LAKE_ERROR_INTERNAL,
 				   "codec %s is not supported for writing",
 				   codecs[codec].name);
-	if (!codecs[codec].compress(context, checked_level(codec, level),
+	if (!codecs[codec].compress(context, level_for_size(codec, level, src_size),
 								src_size == 0 ? nothing : src, src_size, dst))
 		lake_throw(LAKE_ERROR_INTERNAL, "could not compress %zu bytes with %s",
 				   src_size, codecs[codec].name);

@@ -655,6 +655,38 @@ levels_change_from_block_to_block(LakeArena *arena)
 	}
 }
 
+/*
+ * Does the first block of a Zstandard frame have Huffman-coded literals?  The input's size must
+ * take two bytes in the frame header.  RFC 8878, section 3.1.1.3.1.1.
+ */
+static bool
+zstd_uses_huffman(LakeArena *arena, int32_t level, LakeBytes text)
+{
+	const size_t frame_header = 7;
+	const size_t block_header = 3;
+	LakeBuffer	packed;
+
+	buffer_init(&packed, arena);
+	codec_compress_append(codec_context_create(arena), CODEC_ZSTD, level, text.data, text.len,
+						  &packed);
+	CHECK(decodes_to(arena, CODEC_ZSTD, bytes_of(packed.data, packed.len), text));
+	return (packed.data[frame_header] >> 1 & 3) == 2 &&
+		(packed.data[frame_header + block_header] & 3) == 2;
+}
+
+static void
+zstd_omits_huffman_coding_for_short_inputs(LakeArena *arena)
+{
+	LakeBuffer	digits;
+
+	buffer_init(&digits, arena);
+	for (unsigned i = 1; digits.len < 1024; i++)
+		buffer_printf(&digits, "%u", i * 2654435761u);
+	CHECK(zstd_uses_huffman(arena, CODEC_DEFAULT_LEVEL, bytes_of(digits.data, 1024)));
+	CHECK(!zstd_uses_huffman(arena, CODEC_DEFAULT_LEVEL, bytes_of(digits.data, 1023)));
+	CHECK(zstd_uses_huffman(arena, 3, bytes_of(digits.data, 1023)));
+}
+
 static void
 invalid_levels_are_rejected(LakeArena *arena)
 {
@@ -901,6 +933,7 @@ static const UnitTest tests[] = {
 	UNIT(legacy_lz4_accepts_a_bare_block),
 	UNIT(legacy_lz4_accepts_an_lz4_frame),
 	UNIT(zstd_accepts_several_frames),
+	UNIT(zstd_omits_huffman_coding_for_short_inputs),
 	UNIT(zstd_rejects_a_window_beyond_the_limit),
 	UNIT(parquet_ids_map_to_codecs),
 	UNIT(avro_names_map_to_codecs),
