@@ -147,6 +147,38 @@ SELECT total();
 SELECT relations FROM kept;
 COMMIT;
 
+-- Delete files stay loaded, and apply only to the files that each statement reads.
+CREATE TABLE sparse (id int, v int) USING iceberg
+  WITH (server = 'repeated_scans', partition_by = 'bucket(3, id)');
+INSERT INTO sparse SELECT g, g FROM generate_series(1, 12) g;
+DELETE FROM sparse WHERE id % 4 = 0;
+UPDATE sparse SET v = -v WHERE id % 3 = 0;
+CREATE VIEW loaded AS
+  SELECT count(*) FILTER (WHERE name = 'lake relation') AS relations,
+         count(*) FILTER (WHERE name = 'delete files') AS caches
+  FROM pg_backend_memory_contexts;
+CREATE FUNCTION look_up() RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  seen int[];
+BEGIN
+  FOR i IN 0..23 LOOP
+    seen[1 + i % 12] := (SELECT v FROM sparse WHERE id = 1 + i % 12);
+  END LOOP;
+  RETURN concat_ws(' ', seen, (SELECT to_json(loaded) FROM loaded));
+END $$;
+SELECT look_up();
+SET lakefdw.truncate_nanoseconds = on;
+SELECT look_up();
+RESET lakefdw.truncate_nanoseconds;
+
+-- If they are too large to stay, the table is still reused.
+DROP TABLE sparse;
+CREATE TABLE sparse (id int, v int) USING iceberg WITH (server = 'repeated_scans');
+INSERT INTO sparse SELECT g, 1 FROM generate_series(1, 10) g
+  UNION ALL SELECT 0, g % 16 FROM generate_series(1, 2500000) g;
+DELETE FROM sparse WHERE v = 0 OR id = 4;
+SELECT look_up();
+
 -- A lookup is not planned each time merely because the table has a few files.
 CREATE TABLE buckets (id int) USING iceberg
   WITH (server = 'repeated_scans', partition_by = 'bucket(4, id)');

@@ -2,7 +2,8 @@
  * Reusing an open relation for the next scan of its table, as in a PL/pgSQL loop.
  *
  * Opening a small table takes much longer than reading it.  So a scan that ends within another
- * statement leaves its relation idle, for the next scan to take.
+ * statement leaves its relation idle, for the next scan to take.  The delete files that it has
+ * loaded stay with the relation, if they fit.
  *
  * Invariants:
  *
@@ -30,12 +31,14 @@
 #include "utils/syscache.h"
 
 #include "base/cache.h"
+#include "data/read/deletes.h"
 #include "io/file.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/config/selector.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/relation_reuse.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/relation_reader.h"
 #include "pg/stats/io_stats.h"
 #include "pg/util/runtime_pg.h"
 
@@ -188,6 +191,23 @@ relation_acquire(Oid relid, const LakeOpen *how)
 	return reusable;
 }
 
+DeleteCache *
+relation_delete_cache(ReusableRelation *reusable)
+{
+	Assert(!reusable->is_idle);
+	if (reusable->deletes == NULL)
+	{
+		TaskReaderOptions options = relation_reader_options(reusable->relation, NULL, 0, NULL);
+
+		options.truncate_nanoseconds = false;
+		reusable->deletes_context = AllocSetContextCreate(reusable->context,
+														  "lake relation deletes",
+														  ALLOCSET_SMALL_SIZES);
+		reusable->deletes = delete_cache_create(lake_arena_of(reusable->deletes_context), &options);
+	}
+	return reusable->deletes;
+}
+
 /* ---- releasing ---- */
 
 /*
@@ -212,6 +232,17 @@ fits_in_memory(const ReusableRelation *reusable)
 		cache_statistics(metadata_cache()).bytes <= cache_limit(metadata_cache());
 }
 
+/* Frees the loaded delete files if they would keep the relation from staying idle. */
+static void
+trim_deletes(ReusableRelation *reusable)
+{
+	if (reusable->deletes == NULL || fits_in_memory(reusable))
+		return;
+	MemoryContextDelete(reusable->deletes_context);
+	reusable->deletes_context = NULL;
+	reusable->deletes = NULL;
+}
+
 /* Frees all idle relations but the most recent ones. */
 static void
 trim_idle(int count)
@@ -231,7 +262,10 @@ relation_release(ReusableRelation *reusable)
 	const LakeRelation *relation = reusable->relation;
 
 	/* A top-level query ends while no portal is active. */
-	if (ActivePortal == NULL || !may_reuse(relation) || !fits_in_memory(reusable))
+	if (ActivePortal == NULL || !may_reuse(relation))
+		return;
+	trim_deletes(reusable);
+	if (!fits_in_memory(reusable))
 		return;
 	trim_idle(MAX_IDLE_RELATIONS - 1);
 

@@ -6,6 +6,7 @@
 
 #include "lib/ilist.h"
 
+#include "data/read/read_options.h"
 #include "pg/relation/relation.h"
 
 /* Changes whenever an open LakeRelation may have become outdated by DDL or a transaction's end. */
@@ -22,6 +23,8 @@ typedef struct ReusableRelation
 	uint64		generation;		/* before it was opened */
 	TimestampTz statement;		/* start of the top-level statement */
 	Oid			role;			/* the current user at that time */
+	DeleteCache *deletes;		/* created on first use */
+	MemoryContext deletes_context;	/* holds "deletes"; a child of "context" */
 } ReusableRelation;
 
 /* Registers the callbacks that maintain relation_generation. */
@@ -34,6 +37,13 @@ extern void relation_reuse_init(void);
  * "uncommitted".
  */
 extern ReusableRelation *relation_acquire(Oid relid, const LakeOpen *how);
+
+/*
+ * Returns the cache for a relation's delete files, which may have some that earlier scans have
+ * loaded.  It is for readers that do not truncate nanoseconds, and is valid until the relation is
+ * released.
+ */
+extern DeleteCache *relation_delete_cache(ReusableRelation *reusable);
 
 /*
  * Offers a relation to later scans, which may move it to another memory context.  The caller must

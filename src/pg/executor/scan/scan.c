@@ -96,6 +96,18 @@ with_documents(const LakeScan *scan, const Predicate *predicate)
 }
 
 /*
+ * Returns the relation's cache of delete files, which the next scan can use too, or else a new one.
+ * Truncating nanoseconds changes the keys of equality deletes, so those cannot be shared.
+ */
+static DeleteCache *
+get_delete_cache(const LakeScan *scan, const TaskReaderOptions *options)
+{
+	if (scan->version.reusable != NULL && !options->truncate_nanoseconds)
+		return relation_delete_cache(scan->version.reusable);
+	return delete_cache_create(lake_arena_of(scan->version.context), options);
+}
+
+/*
  * Creates the reader.  A rescan with new parameter values needs a new reader,
  * but reuses the loaded deletes and cached footers.
  */
@@ -118,8 +130,7 @@ create_reader(LakeScan *scan)
 	options = relation_reader_options(scan->version.relation, fields, count,
 									  with_documents(scan, scan->binding.predicate));
 	if (is_first)
-		scan->version.deletes = delete_cache_create(lake_arena_of(scan->version.context),
-													&options);
+		scan->version.deletes = get_delete_cache(scan, &options);
 	options.deletes = scan->version.deletes;
 	options.has_row_predicate = true;
 	options.row_predicate = with_documents(scan, scan->binding.row_predicate);
