@@ -47,18 +47,22 @@ COMMIT;
 DROP OWNED BY regress_pins;
 DROP ROLE regress_pins;
 \echo == repeated statements do not leak memory
-CREATE FUNCTION pins_memory(tables text, times int) RETURNS bigint LANGUAGE plpgsql AS $$
+-- Returns the growth over 1,000 statements.  The first 50 fill the caches and open the table, which
+-- stays open until the function's caller ends.
+CREATE FUNCTION pins_memory(tables text) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
-  before bigint := (SELECT sum(used_bytes) FROM pg_backend_memory_contexts);
+  sizes bigint[];
 BEGIN
-  FOR i IN 1 .. times LOOP
+  FOR i IN 1 .. 1050 LOOP
     EXECUTE format('SELECT count(id) FROM %s WHERE id = %s', tables, i);
+    IF i IN (50, 1050) THEN
+      sizes := sizes || (SELECT sum(used_bytes)::bigint FROM pg_backend_memory_contexts);
+    END IF;
   END LOOP;
-  RETURN (SELECT sum(used_bytes) FROM pg_backend_memory_contexts) - before;
+  RETURN sizes[2] - sizes[1];
 END $$;
-SELECT pins_memory('cases.refs', 50) IS NOT NULL AS warm, pins_memory('orders', 50) IS NOT NULL AS warm;
-SELECT pins_memory('cases.refs', 1000) < 100000 AS file_bounded,
-  pins_memory('orders', 1000) < 100000 AS hosted_bounded;
+SELECT pins_memory('cases.refs') < 100000 AS file_bounded,
+  pins_memory('orders') < 100000 AS hosted_bounded;
 DROP FUNCTION pins_memory;
 DROP SERVER hosted CASCADE;
 TRUNCATE lake.iceberg_tables, lake.iceberg_namespace_properties;
