@@ -97,7 +97,6 @@ PGXS := $(wildcard $(shell $(PG_CONFIG) --pgxs 2>/dev/null))
 SERVER_HEADER := $(wildcard $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)/postgres.h)
 ifneq ($(and $(PGXS),$(SERVER_HEADER)),)
 include $(PGXS)
-install: remove-obsolete
 installcheck: check-installed
 uninstall: uninstall-gateway
 ifneq ($(and $(GATEWAY_OBJECTS),$(GATEWAY_LIBS)),)
@@ -120,7 +119,7 @@ ifeq ($(call knows_c23,$(CC)),)
 CC := $(if $(call knows_c23,gcc),gcc,$(CLANG))
 endif
 
-.PHONY: core deps deb dist docs install-gateway uninstall-gateway remove-obsolete FORCE
+.PHONY: core deps deb dist docs install-gateway uninstall-gateway FORCE
 
 core: $(CORE_LIBRARY)
 
@@ -185,12 +184,6 @@ build/library.stamp: FORCE
 	@$(call update_stamp,$(BUILD))
 
 $(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map build/library.stamp
-
-# The scripts of earlier releases do not match this library, and some let a role
-# become a superuser, so CREATE EXTENSION ... VERSION must not find them.
-remove-obsolete:
-	rm -f '$(DESTDIR)$(datadir)/extension/'lakefdw--0.[0-7].*.sql \
-		'$(DESTDIR)$(datadir)/extension/lakefdw--0.8.0.sql'
 
 deps:
 	@test/support/deps.sh

@@ -86,7 +86,7 @@ check-hudi-versions: test-deps
 	@test/interop/hudi_writes.sh $(VERSIONS)
 
 check-update: test-deps
-	@test/remote/update.sh $(or $(FROM),0.9.0)
+	@test/remote/update.sh $(or $(FROM),0.10.0)
 
 interop: test-deps
 	@test/interop/run.sh services flink spark4 unity
@@ -214,13 +214,11 @@ $(BUILD)/fuzz/fuzz_aws: FUZZ_LDFLAGS = -Wl,--wrap=http_perform
 #
 # CREATE EXTENSION lakefdw VERSION 'test' creates the usual SQL objects on top
 # of it.  Only the files that include injection_point.h are compiled again.
-# The objects of the previous release are installed with it, to test the update.
+# The installation scripts of earlier releases are installed with it, to test the updates.
 
 TEST_LIBRARY = $(BUILD)/injection/lakefdw_test$(DLSUFFIX)
 TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--test.control \
-	test/support/lakefdw--0.8.0.sql
-INSTALL_SCRIPT = sql/lakefdw--0.9.0.sql
-LATER_SCRIPTS = $(filter-out $(INSTALL_SCRIPT) sql/lakefdw--0.8.0--%,$(DATA))
+	$(BUILD)/injection/lakefdw--0.8.0.sql test/support/lakefdw--0.9.0.sql
 INJECTION_SOURCES := $(filter src/pg/testing/%,$(SOURCES)) \
 	$(shell grep -l 'injection_point\.h' $(SERVER_SOURCES))
 TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \
@@ -251,10 +249,16 @@ $(TEST_LIBRARY): $(TEST_OBJS) $(CORE_LIBRARY) src/lakefdw.map
 	$(CC) $(CFLAGS) -shared $(TEST_OBJS) $(LDFLAGS) $(WRAPPED_CALLS:%=-Wl,--wrap=%) \
 		$(SHLIB_LINK) -o $@
 
-# CREATE EXTENSION runs the last installation script, and then the later update scripts.
-$(BUILD)/injection/lakefdw--test.sql: $(DATA)
+$(BUILD)/injection/lakefdw--test.sql: sql/lakefdw--$(EXTENSION_VERSION).sql
 	@mkdir -p $(@D)
-	cat $(INSTALL_SCRIPT) $$(printf '%s\n' $(LATER_SCRIPTS) | sort -V) >$@
+	cp $< $@
+
+# The library lacks three symbols that this script names, so others stand in for them.
+$(BUILD)/injection/lakefdw--0.8.0.sql: test/support/lakefdw--0.8.0.sql
+	@mkdir -p $(@D)
+	sed -E -e "s/'lakefdw_sync_schema'/'lakefdw_sync_table'/" \
+		-e "/^CREATE FUNCTION .*lakefdw_(dump_mirrors|restore_mirror)/ { n; s/NAME'/&, 'lakefdw_dump_state'/ }" \
+		$< >$@
 
 $(BUILD)/injection/lakefdw--test.control:
 	@mkdir -p $(@D)

@@ -29,6 +29,7 @@ jobs:
           - {postgres: 15, target: -j4 analyze}
           - {postgres: 15, target: check-services}
           - {postgres: 15, target: check-update}
+          - {postgres: 15, target: check-update FROM=0.9.0}
           - {postgres: 15, target: check-update FROM=0.8.0}
           # The image postgres:19 appears only with the final release.  This target installs its own server.
           - {postgres: 15, target: check-versions VERSIONS=19}

@@ -146,7 +146,7 @@ SELECT versions('made/e');
 \echo == locks
 BEGIN;
 SELECT lake.lock_table('d');
-SET LOCAL lakefdw.write_lock = on;
+SET LOCAL lakefdw.write_lock = 'table';
 UPDATE d SET t = upper(t);
 SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 3;
 COMMIT;

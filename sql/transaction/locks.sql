@@ -86,7 +86,7 @@ SELECT lake.lock_table('orders');
 ROLLBACK;
 
 \echo == lakefdw.write_lock
-SET lakefdw.write_lock = on;
+SET lakefdw.write_lock = 'table';
 BEGIN;
 SELECT count(*) > 0 AS read FROM orders;
 SELECT locks FROM held;

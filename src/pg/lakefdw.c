@@ -39,7 +39,6 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
-#include "pg/util/extension_objects.h"
 
 PG_MODULE_MAGIC;
 
@@ -172,15 +171,3 @@ lakefdw_rest_request(PG_FUNCTION_ARGS)
 {
 	return rest_hooks.request(fcinfo);
 }
-
-/*
- * Only the SQL objects of version 0.8.0 name these symbols.  pg_upgrade fails without them if that
- * version is still installed.
- */
-#define OBSOLETE_FUNCTION(name) \
-	PG_FUNCTION_INFO_V1(name); \
-	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); elog(ERROR, #name " is obsolete"); } \
-	extern int no_such_variable
-
-OBSOLETE_FUNCTION(lakefdw_restore_mirror);
-OBSOLETE_FUNCTION(lakefdw_sync_schema);

@@ -390,6 +390,7 @@ lakefdw_dump_state(PG_FUNCTION_ARGS)
 		AllocSetContextCreate(CurrentMemoryContext, "saved state", ALLOCSET_DEFAULT_SIZES)
 	};
 
+	extension_check_version();
 	InitMaterializedSRF(fcinfo, 0);
 	dump_entry(&dump, KIND_VERSION, entry_from_names(mirror_dump_table_names()));
 	for (int i = 0; i < lengthof(kinds); i++)

@@ -37,7 +37,7 @@ SETTINGS = [
     "SET enable_nestloop = off", "SET enable_partitionwise_aggregate = on",
     "SET LOCAL parallel_setup_cost = 0; SET LOCAL parallel_tuple_cost = 0; "
     "SET LOCAL min_parallel_table_scan_size = 0",
-    "SET LOCAL lakefdw.write_lock = on", "DISCARD PLANS",
+    "SET LOCAL lakefdw.write_lock = 'table'", "DISCARD PLANS",
 ]
 FAVOR_VECTORS = "; ".join(f"SET {setting}" for setting in
                           [*plans.EXPENSIVE_ROWS, *plans.HASH_ONLY, plans.REPORT, plans.NESTED])

@@ -35,7 +35,8 @@ LONE_LITERAL = re.compile(r"\s*(return |\.\w+ = )?(\w+\()?"
 RELEASED_SCRIPTS = {
     "test/support/lakefdw--0.8.0.sql": "dd53d6cfd145172a",
     "sql/lakefdw--0.8.0--0.9.0.sql": "f461a2badba242c4",
-    "sql/lakefdw--0.9.0.sql": "c9b67aadb2326d79",
+    "test/support/lakefdw--0.9.0.sql": "c9b67aadb2326d79",
+    "sql/lakefdw--0.9.0--0.10.0.sql": "5c89a6e7276f2dd7",
 }
 
 findings = []

@@ -61,7 +61,7 @@ class Mappings(AccessTest):
         self.db.run(f"""CREATE TABLE p (id int, v int) PARTITION BY LIST (id);
             ALTER TABLE p ATTACH PARTITION t DEFAULT;
             CREATE VIEW pv AS TABLE p; GRANT ALL ON pv TO PUBLIC;
-            SET lakefdw.write_lock = on; SET ROLE {self.bad}""")
+            SET lakefdw.write_lock = 'table'; SET ROLE {self.bad}""")
         self.db.run("INSERT INTO pv VALUES (3, 3); UPDATE pv SET v = 1")
         self.assertEqual(self.db.run("SELECT v FROM pv FOR UPDATE"), [(1,)] * 3)
 

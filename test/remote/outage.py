@@ -61,7 +61,7 @@ class Outage(harness.LakeTest):
         # This session has cached the metadata, and each new one has not.
         for statement in statements:
             for session in self.db, self.connect():
-                for settings in "", "SET lakefdw.write_lock = on", PARALLEL:
+                for settings in "", "SET lakefdw.write_lock = 'table'", PARALLEL:
                     with self.subTest(statement=statement, settings=settings):
                         session.run(f"BEGIN; SET plan_cache_mode = force_generic_plan; {settings}")
                         session.run("PREPARE p(int) AS " + statement.format("$1"))

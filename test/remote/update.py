@@ -24,7 +24,7 @@ S3 = Proxy(ENV["S3_ENDPOINT"])
 PYICEBERG = {"s3.endpoint": ENV["S3_ENDPOINT"], "s3.region": ENV["S3_REGION"]} | {
     "s3." + key.replace("_", "-"): value for key, value in s3_credentials().items()}
 
-# The update from 0.8.0 converts most of the extension's state, and tables are unavailable until it has run.
+# The update from 0.8.0 converts most of the extension's state.
 is_conversion = OLD_VERSION == "0.8.0"
 
 
@@ -96,14 +96,6 @@ class Case:
         db.run(f"SELECT lake.rollback_to_snapshot('{self.t}', {self.snapshot})")
         self.expect("rollback", rows(self.t), rows("heap1"))
         write(self.t, 2)
-
-    def change_and_undo(self):
-        """Leaves the rows as they were, but not the history."""
-        snapshot = self.head()
-        write(self.t, 3)
-        self.expect("writes before the update", rows(self.t), rows("heap3"))
-        db.run(f"SELECT lake.rollback_to_snapshot('{self.t}', {snapshot})")
-        self.changes = sorted(db.run(f"TABLE {self.name}.changes"))
 
     def clean_up(self):
         name, t = self.name, self.t
@@ -190,13 +182,7 @@ shell("restart")
 for part in PARTS:
     part.update()
 db = Session()
-if is_conversion:
-    check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
-else:
-    check_equal("other tables before the update", other_rows(), before)
-    for_each_case(Case.read)
-    for_each_case(Case.change_and_undo)
-    before = other_rows()
+check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
 db.run("ALTER EXTENSION lakefdw UPDATE")
 check_equal("messages of the update", db.connection.notices, [])
 shell("createdb restored; pg_dump -Fc | pg_restore --exit-on-error -d restored")

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs update.py in a cluster that starts with the library of an earlier release.
 #
-#   [OLD=revision or source directory of that release] update.sh 0.9.0|0.8.0
+#   [OLD=revision or source directory of that release] update.sh 0.10.0|0.9.0|0.8.0
 #
 # It ends with pg_upgrade to PostgreSQL NEW_MAJOR, which versions.sh installs.
 set -euo pipefail
@@ -16,7 +16,7 @@ die()
 }
 
 # These releases have no tags.
-declare -A LAST_COMMIT=([0.8.0]=1f43f789 [0.9.0]=af245b46)
+declare -A LAST_COMMIT=([0.8.0]=1f43f789 [0.9.0]=7bcc90f0 [0.10.0]=375c7208)
 export OLD_VERSION=$1
 old=${OLD:-${LAST_COMMIT[$OLD_VERSION]}}
 [ -d "$old" ] || git cat-file -e "$old^{commit}" 2>/dev/null ||

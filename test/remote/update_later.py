@@ -4,7 +4,7 @@ import os
 
 from checks import check, check_equal
 from harness import Session, wait_for
-from update_state import WORK, change_source, dump_of, fill, messages_of, shell, verify
+from update_state import OLD_VERSION, WORK, change_source, dump_of, fill, messages_of, shell, verify
 
 FIRST_USER_OID = 16384
 NEXT = os.environ["NEXT_VERSION"]
@@ -23,8 +23,7 @@ def check_worker(name, database, first):
 
 def next_release():
     """Begins and ends with this library."""
-    for database in "stays", "follows":
-        fill(database)
+    fill("follows")
     shell("install_next_version")
     before, db = dump_of("follows"), Session(dbname="follows")
     error = db.error("ALTER EXTENSION lakefdw UPDATE")
@@ -37,9 +36,8 @@ def next_release():
           str(Session(dbname="early").error("CREATE EXTENSION lakefdw")))
 
     shell("restart")
-    verify("the next library with these objects", "stays")
-    check_worker("... and its worker", "stays", 20)
     db = Session(dbname="follows")
+    check("the next library waits for the update", "ALTER EXTENSION" in str(db.error("TABLE survivor")))
     db.run("ALTER EXTENSION lakefdw UPDATE")
     check_equal("the next update works after the restart", db.value("SELECT lake.added()"), NEXT)
     shell(f"pg_dump -Fc -f {WORK}/next.dump follows")
@@ -65,6 +63,9 @@ def next_release():
 def upgrade_server():
     """The database "outdated" still has the objects of the old version."""
     old = Session().connection.server_version // 10000
+    if OLD_VERSION == "0.8.0":
+        # Its objects name symbols that this library lacks, and pg_upgrade checks those.
+        Session(dbname="outdated").run("ALTER EXTENSION lakefdw UPDATE")
     # PostgreSQL 15.20 gives columns this option.  An earlier minor release of the new version rejects it.
     for database, in Session().run("SELECT datname FROM pg_database WHERE NOT datistemplate"):
         Session(dbname=database).run(f"""UPDATE pg_attribute SET attoptions = NULL

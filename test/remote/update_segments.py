@@ -113,7 +113,6 @@ def update():
     """Runs with the new library."""
     dumped = {table: dict(rows) for table, rows in versions.items()}
     db = Session(dbname="segments")
-    exercise(db, "before the update")
     db.run("ALTER EXTENSION lakefdw UPDATE")
     exercise(db, "after the update")
     merge(db, "after the update")

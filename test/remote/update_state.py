@@ -78,7 +78,7 @@ def restore_dumps(when):
 def create():
     """Runs with the old library.  update_later.py uses the last two databases."""
     Session().run("CREATE ROLE keeper; CREATE ROLE reader")
-    for database in "kept", "updated", "dumped", "upgraded", "outdated":
+    for database in "updated", "dumped", "upgraded", "outdated":
         fill(database)
     take_dumps(f"of {OLD_VERSION}")
 
@@ -88,7 +88,7 @@ def update_before_restart():
     before, db = dump_of("updated"), Session(dbname="updated")
     error = db.error("ALTER EXTENSION lakefdw UPDATE")
     check("an update before the restart is refused",
-          error and error.pgcode == "55000" and "Restart the server" in error.diag.message_hint, error)
+          error and error.pgcode == "55000" and "restart the server" in error.diag.message_hint.lower(), error)
     check("... and changes nothing", dump_of("updated") == before)
     check_equal("... so tables still work", db.run("TABLE survivor"), [(4,)])
 
@@ -97,12 +97,9 @@ def update():
     """Runs with the new library."""
     for database in "updated", "dumped", "upgraded", "outdated":
         change_source(Session(dbname=database), 20)
-    if OLD_VERSION == "0.8.0":
-        error = Session(dbname="updated").error("INSERT INTO readings VALUES (1, '2000-01-01')")
-        check("a late row waits for the update, since it could replace a cold one", "ALTER EXTENSION" in str(error))
-    else:
-        verify("the new library with the old objects", "kept")
-    take_dumps("before the update")
+    error = Session(dbname="updated").error("INSERT INTO readings VALUES (1, '2000-01-01')")
+    check("a late row waits for the update, since it could replace a cold one", "ALTER EXTENSION" in str(error))
+    check("so does a dump", messages_of("pg_dump -f /dev/null dumped"))
     for database in "updated", "dumped", "upgraded":
         db = Session(dbname=database)
         db.run("ALTER EXTENSION lakefdw UPDATE")
@@ -112,5 +109,5 @@ def update():
 
     Session().run("DROP DATABASE dumped WITH (FORCE)")
     shell(f"mv {WORK}/dumped {WORK}/dumped.files")
-    for when in f"of {OLD_VERSION}", "before the update", "after the update":
+    for when in f"of {OLD_VERSION}", "after the update":
         restore_dumps(when)

@@ -192,7 +192,7 @@ sub increment_concurrently
 }
 
 increment_concurrently('');
-is(increment_concurrently('-c lakefdw.write_lock=on'), '0', 'there are no conflicts with lakefdw.write_lock');
+is(increment_concurrently('-c lakefdw.write_lock=table'), '0', 'there are no conflicts with lakefdw.write_lock');
 
 # ---- how long the catalog entry is locked ----
 

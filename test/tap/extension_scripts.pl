@@ -63,9 +63,13 @@ new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.8.0'; ALTER EXTENS
 my $fresh = objects('fresh');
 cmp_ok(scalar @$fresh, '>', 250, 'the query describes the objects');
 is_deeply(objects('updated'), $fresh, 'the update gives the same objects');
-new_database('recent', q{CREATE EXTENSION lakefdw VERSION '0.9.0'});
-sql('recent', 'ALTER EXTENSION lakefdw UPDATE');
-is_deeply(objects('recent'), $fresh, '... also from 0.9.0');
+foreach my $version ('0.9.0', '0.10.0')
+{
+	new_database('recent', "CREATE EXTENSION lakefdw VERSION '$version'");
+	sql('recent', 'ALTER EXTENSION lakefdw UPDATE');
+	is_deeply(objects('recent'), $fresh, "... also from $version");
+	sql('postgres', 'DROP DATABASE recent');
+}
 is(sql('fresh', q{
 		SELECT count(*) FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid,
 			pg_identify_object(classid, objid, 0)
@@ -141,12 +145,12 @@ is(error_of('used', q{
 # A function is identified by its name here, since the update may change its arguments.
 sub user_grants
 {
-	my ($dump) = run_command([ 'pg_dump', '-d', $node->connstr('used') ]);
+	my ($dump) = run_command([ 'pg_dump', '--schema-only', '-d', $node->connstr('used') ]);
 
 	return [ sort map { s/(ON FUNCTION|ON PROCEDURE) \w+\.(\w+)\(.*\)/$1 lake.$2/r } grep { /^(GRANT|REVOKE) / } split /\n/, $dump ];
 }
 my $grants = user_grants();
-cmp_ok(scalar @$grants, '>', 100, 'pg_dump works before the update');
+cmp_ok(scalar @$grants, '>', 100, 'the schema can be dumped before the update');
 
 my $bin = $node->safe_psql('postgres', "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 $node->stop;

@@ -1,4 +1,4 @@
-# Mirrors of a database in use: the update from 0.9.0, times, outages, copies and the lock table.
+# Mirrors of a database in use: times, outages, copies and the lock table.
 use strict;
 use warnings;
 use Lake;
@@ -15,36 +15,17 @@ sub sql { return join "\n", ($node->psql($_[0], $_[1]))[ 1, 2 ]; }
 
 sub new_database
 {
-	my ($name, $version) = @_;
+	my ($name) = @_;
 
 	$node->safe_psql('postgres', "CREATE DATABASE $name TEMPLATE template0");
-	$node->safe_psql($name, "CREATE EXTENSION lakefdw $version;
+	$node->safe_psql($name, "CREATE EXTENSION lakefdw;
 		CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/$name')");
 	return;
 }
 
-# ---- the update ----
-
-new_database('updated', "VERSION '0.9.0'");
-$node->safe_psql('updated', "CREATE TABLE $_ (id int PRIMARY KEY, secret text)")
-	foreach qw(alike revoked columns narrower everyone writable);
-$node->safe_psql('updated', "CREATE ROLE reader; SELECT lake.mirror_schema('public', 'lake');
-	CREATE VIEW caller AS SELECT lake.mirror_schema('public');
-	GRANT SELECT ON alike, alike_lake, revoked_lake, columns_lake, narrower, writable TO reader;
-	GRANT SELECT (id) ON columns, narrower_lake TO reader;
-	GRANT SELECT (id) ON everyone_lake TO PUBLIC; GRANT DELETE ON writable_lake TO reader;
-	CREATE TABLE early AS SELECT 1 AS id; SELECT lake.mirror('early'); DROP TABLE early");
-is($node->safe_psql('updated', 'TABLE early_lake'), 1, 'a dropped source is written before the update too');
-my $messages = sql('updated', 'ALTER EXTENSION lakefdw UPDATE');
-is(join(' ', $messages =~ /WARNING:  mirror public\.(\w+)_lake.*\nDETAIL:  They are granted to (\w+)/g),
-	'revoked reader columns reader everyone PUBLIC writable reader',
-	'the update warns about the mirrors that grant more than their sources');
-is($node->safe_psql('updated', 'CREATE TABLE added (id int); TABLE caller'),
-	'added_lake', 'a view on the earlier function still works');
-
 # ---- times ----
 
-new_database('live', '');
+new_database('live');
 $node->safe_psql('live', "CREATE TABLE t (id int PRIMARY KEY, at date); INSERT INTO t VALUES (1, '2000-01-01');
 	SELECT lake.mirror('t'); CALL lake.refresh_mirrors();
 	INSERT INTO t VALUES (2, '2900-01-01'); CALL lake.refresh_mirrors(); SELECT pg_sleep(0.002)");
@@ -90,7 +71,7 @@ is($node->safe_psql('live', 'DROP TABLE t, tiered;
 
 # ---- more tables than the lock table can hold ----
 
-new_database('large', '');
+new_database('large');
 $node->safe_psql('large', "SELECT format('CREATE TABLE t%s (id text PRIMARY KEY)', generate_series(1, 300)) \\gexec");
 my $calls = 1;
 $calls++ while $calls < 20 && ($messages = sql('large', "SELECT lake.mirror_schema('public')")) =~ /left for another call/;

@@ -36,7 +36,7 @@ my $extension = 'GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO boss;
 	GRANT SELECT, INSERT, UPDATE, DELETE ON lake.iceberg_tables, lake.iceberg_namespace_properties TO boss, engine';
 my @tables = qw(hosted filed delta by_path elsewhere);
 sql('original', qq{
-	CREATE EXTENSION lakefdw VERSION '0.9.0'; $extension;
+	CREATE EXTENSION lakefdw; $extension;
 	SET ROLE boss;
 	CREATE SCHEMA jdbc;
 	CREATE TABLE jdbc.iceberg_tables (LIKE lake.iceberg_tables INCLUDING INDEXES);
@@ -65,8 +65,6 @@ sql('original', qq{
 
 # Only the copy is to have workers, which skip templates.  Nor does a template keep its copy from deleting.
 sql('original', 'ALTER DATABASE original IS_TEMPLATE true; ALTER DATABASE postgres IS_TEMPLATE true');
-command_ok([ 'pg_dump', '-Fc', '-f', "$temp/old", $node->connstr('original') ], 'a dump of 0.9.0');
-sql('original', 'ALTER EXTENSION lakefdw UPDATE');
 command_ok([ 'pg_dump', '-Fc', '-f', "$temp/copy", $node->connstr('original') ], 'a dump');
 command_ok([ 'pg_dump', '-Fc', '--inserts', '-f', "$temp/inserts", $node->connstr('original') ],
 	'a dump with INSERT commands');
@@ -159,9 +157,7 @@ my @restores = (
 	{ name => 'INSERT', dump => 'inserts', order => [ $entries, $state ] },
 	{ name => 'disabled triggers', options => [ '--data-only', '--disable-triggers' ], order => [ $entries, $state ] },
 	{ name => 'replica role', setting => 'session_replication_role=replica', order => [ $entries, $state ] },
-	{ name => 'the owner', version => '', options => ['--role=boss'], order => [ $entries, $state ] },
-	{ name => 'objects of 0.9.0', dump => 'old', version => "VERSION '0.9.0'",
-		order => [ $entries, $sources, $triggers, $state ] });
+	{ name => 'the owner', has_extension => 1, options => ['--role=boss'], order => [ $entries, $state ] });
 
 foreach my $restore (@restores)
 {
@@ -173,9 +169,9 @@ foreach my $restore (@restores)
 	my $is_copy = 0;
 
 	new_copy();
-	if (defined $restore->{version})
+	if ($restore->{has_extension})
 	{
-		sql('copy', "CREATE EXTENSION lakefdw $restore->{version}; $extension");
+		sql('copy', "CREATE EXTENSION lakefdw; $extension");
 		@schema = grep { !/ lake \S+$| EXTENSION / || / SERVER / } @schema;
 		@left = grep { !/ ACL lake / } @left;
 	}
@@ -195,7 +191,7 @@ foreach my $restore (@restores)
 		@left = grep { !/$pattern/ } @left;
 		cmp_ok(scalar @step, '>', 0, "$name: the dump has $pattern");
 		restore_each($name, $dump, \@step, @options);
-		$is_copy ||= $pattern eq $state || ($pattern =~ /iceberg/ && !$restore->{version});
+		$is_copy ||= $pattern eq $state || $pattern =~ /iceberg/;
 		like(error_of('copy', 'INSERT INTO filed VALUES (2)'), qr/might be a copy/, '... and writes are refused')
 		  if $is_copy;
 	}

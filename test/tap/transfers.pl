@@ -109,7 +109,7 @@ sub transfer
 		"UPDATE $from SET balance = balance - $amount WHERE account = $giver",
 		"UPDATE $to SET balance = balance + $amount WHERE account = $taker");
 
-	unshift @statements, 'SET LOCAL lakefdw.write_lock = on' if rand() < 0.2;
+	unshift @statements, q{SET LOCAL lakefdw.write_lock = 'table'} if rand() < 0.2;
 	splice @statements, 1, 0, 'SAVEPOINT s', "UPDATE $to SET balance = 0",
 		"INSERT INTO entries VALUES (-$id, 0)", 'ROLLBACK TO s' if rand() < 0.2;
 	push @statements, 'SELECT total FROM audit'

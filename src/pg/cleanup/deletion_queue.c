@@ -85,10 +85,7 @@ static const char *const kinds[TABLE_FILE_KINDS] = {
 	[TABLE_FILE_HISTORY] = "history"
 };
 
-/*
- * The written_at of a dropped table's last version.  Only a redundant file needs its real time, and
- * the SQL objects of version 0.9.0 have no other column for this mark.
- */
+/* The written_at of a dropped table's last version.  Only a redundant file needs its real time. */
 #define LAST_VERSION_MARK DT_NOEND
 
 struct DeletionQueue

@@ -88,12 +88,8 @@ guc_selects_version(void)
 	return lake_as_of[0] != '\0' || lake_branch[0] != '\0';
 }
 
-/* The setting used to be a boolean. */
 static const struct config_enum_entry write_lock_choices[] = {
 	{"key", WRITE_LOCK_KEY}, {"table", WRITE_LOCK_TABLE}, {"off", WRITE_LOCK_OFF},
-	{"on", WRITE_LOCK_TABLE, true}, {"true", WRITE_LOCK_TABLE, true},
-	{"yes", WRITE_LOCK_TABLE, true}, {"1", WRITE_LOCK_TABLE, true},
-	{"false", WRITE_LOCK_OFF, true}, {"no", WRITE_LOCK_OFF, true}, {"0", WRITE_LOCK_OFF, true},
 	{NULL}
 };
 

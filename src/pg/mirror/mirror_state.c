@@ -46,7 +46,7 @@ enum
 	STATE_RESUME_AT,
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
-	STATE_OBSOLETE,				/* only version 0.7.0 uses this */
+	STATE_OBSOLETE,				/* always null */
 	STATE_COLUMNS
 };
 

@@ -486,9 +486,12 @@ tables_dropped(const EventTriggerData *trigger)
 
 	foreach_ptr(Followed, followed, tables)
 	{
-		/* The hook misses a command that has loaded the library. */
 		if (followed->server != NULL)
+		{
+			extension_check_version();
+			/* The hook misses a command that has loaded the library. */
 			ddl_protect_main("drop", followed->name);
+		}
 		followed->definition = before_drop_find_committed(followed->relid);
 		followed->is_committed = followed->definition != NULL;
 		if (!followed->is_committed)

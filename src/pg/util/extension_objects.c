@@ -27,12 +27,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 
-/*
- * The library works with the SQL objects of every version from this one to its own, so that a
- * restart with a new library stops nothing.  Code that needs a later object must look for it.
- */
-#define OLDEST_SQL_VERSION "0.9"
-
 #define UPDATE_HINT "Run ALTER EXTENSION lakefdw UPDATE."
 
 /* Returns a number that orders versions, or 0.  A patch release changes no SQL object. */
@@ -76,16 +70,13 @@ bool
 extension_is_supported(void)
 {
 	static bool has_callback = false;
-	int			number;
 
 	if (is_known_supported)
 		return true;
 	if (!has_callback)
 		CacheRegisterSyscacheCallback(PROCOID, forget_version, (Datum) 0);
 	has_callback = true;
-	number = version_number(extension_version());
-	is_known_supported = number >= version_number(OLDEST_SQL_VERSION) &&
-		number <= version_number(LAKE_VERSION);
+	is_known_supported = version_number(extension_version()) == version_number(LAKE_VERSION);
 	return is_known_supported;
 }
 

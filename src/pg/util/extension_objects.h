@@ -14,7 +14,7 @@
 /* Returns the version of the SQL objects in the current memory context, or "" if there are none. */
 extern const char *extension_version(void);
 
-/* Is the extension installed, in a version that this library can work with? */
+/* Is the extension installed in the library's own version, apart from the patch number? */
 extern bool extension_is_supported(void);
 
 /*

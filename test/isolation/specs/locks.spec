@@ -29,7 +29,7 @@ teardown
 
 session s1
 setup			{ SET lakefdw.write_lock = off; SET deadlock_timeout = '100s'; }
-step s1_on		{ SET lakefdw.write_lock = on; }
+step s1_on		{ SET lakefdw.write_lock = 'table'; }
 step s1_rc		{ BEGIN ISOLATION LEVEL READ COMMITTED; }
 step s1_rr		{ BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s1_ser		{ BEGIN ISOLATION LEVEL SERIALIZABLE; }
@@ -55,7 +55,7 @@ step s1_commit	{ COMMIT; }
 session s2
 # Make this session the one that detects the deadlock.
 setup			{ SET lakefdw.write_lock = off; SET deadlock_timeout = '10ms'; }
-step s2_on		{ SET lakefdw.write_lock = on; }
+step s2_on		{ SET lakefdw.write_lock = 'table'; }
 step s2_rc		{ BEGIN ISOLATION LEVEL READ COMMITTED; }
 step s2_rr		{ BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s2_read	{ SELECT val FROM t WHERE id = 1; }
@@ -73,7 +73,7 @@ step s2_commit	{ COMMIT; }
 
 session s3
 setup			{ SET lakefdw.write_lock = off; }
-step s3_on		{ SET lakefdw.write_lock = on; }
+step s3_on		{ SET lakefdw.write_lock = 'table'; }
 step s3_add		{ BEGIN; UPDATE t SET val = val + 1 WHERE id = 1; }
 step s3_t		{ BEGIN; SELECT lake.lock_table('t'); }
 step s3_locks	{ SELECT * FROM locks; }
@@ -81,7 +81,7 @@ step s3_commit	{ COMMIT; }
 
 session s4
 setup			{ SET lakefdw.write_lock = off; }
-step s4_on		{ SET lakefdw.write_lock = on; }
+step s4_on		{ SET lakefdw.write_lock = 'table'; }
 step s4_add		{ BEGIN; UPDATE t SET val = val + 1 WHERE id = 1; }
 step s4_commit	{ COMMIT; }
 step s4_rows	{ SELECT id, val FROM t ORDER BY id; }

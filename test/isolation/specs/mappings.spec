@@ -25,7 +25,7 @@ teardown
 
 session s1
 setup			{ SET lakefdw.write_lock = off; }
-step s1_on		{ SET lakefdw.write_lock = on; }
+step s1_on		{ SET lakefdw.write_lock = 'table'; }
 step s1_rc		{ BEGIN ISOLATION LEVEL READ COMMITTED; }
 step s1_rr		{ BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s1_t		{ SELECT id, grp, val FROM t ORDER BY id, val; }
@@ -49,7 +49,7 @@ step s1_commit	{ COMMIT; }
 step s1_snapshots	{ SELECT operation FROM lake.snapshots('t') ORDER BY committed_at; }
 
 session s2
-step s2_on		{ SET lakefdw.write_lock = on; }
+step s2_on		{ SET lakefdw.write_lock = 'table'; }
 step s2_rc		{ BEGIN ISOLATION LEVEL READ COMMITTED; }
 step s2_insert_same	{ INSERT INTO same VALUES (60, 6); }
 step s2_update_same	{ UPDATE same SET val = val + 100 WHERE id = 1; }

@@ -26,7 +26,7 @@ teardown
 
 session s1
 setup				{ BEGIN; }
-step s1_locking		{ SET LOCAL lakefdw.write_lock = on; }
+step s1_locking		{ SET LOCAL lakefdw.write_lock = 'table'; }
 step s1_new			{ SELECT upsert(5); }
 step s1_both		{ SELECT upsert(1, 9); }
 step s1_parent		{ SELECT * FROM lake.merge($$MERGE INTO parent USING (VALUES (1), (11), (12), (13)) s (k) ON id = k

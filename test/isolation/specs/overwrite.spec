@@ -18,7 +18,7 @@ session s1
 setup				{ BEGIN; }
 step s1_partitions	{ SELECT rows_added FROM lake.overwrite_partitions('t', $$VALUES (5, 'a'), (6, 'new')$$); }
 step s1_where		{ SELECT rows_added FROM lake.overwrite('t', $$VALUES (6, 'new')$$, $$grp = 'new'$$); }
-step s1_locking		{ SET LOCAL lakefdw.write_lock = on; }
+step s1_locking		{ SET LOCAL lakefdw.write_lock = 'table'; }
 step s1_double		{ SELECT rows_added FROM lake.overwrite_partitions('t', 'SELECT id * 2, grp FROM t'); }
 step s1_read		{ SELECT array_agg(id ORDER BY id) FROM t; }
 step s1_commit		{ COMMIT; }

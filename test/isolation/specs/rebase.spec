@@ -41,7 +41,7 @@ teardown
 
 session s1
 step begin		{ BEGIN; }
-step locking	{ SET LOCAL lakefdw.write_lock = on; }
+step locking	{ SET LOCAL lakefdw.write_lock = 'table'; }
 step update1	{ UPDATE t SET val = val + 1 WHERE id = 1; }
 step update2	{ UPDATE t SET val = val + 1 WHERE id = 2; }
 step update5	{ UPDATE t SET val = val + 1 WHERE id = 5; }

@@ -61,13 +61,8 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
-PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
-
 /* The memory at which the entries of a queue continue in another row */
 #define MAX_ROW_BYTES (4 << 20)
-
-/* The letters in DUMP_STALE with which version 0.7.0 marked a restore that it had yet to repair */
-#define UNREPAIRED_KINDS "lc"
 
 /* The columns of lake.mirror_dump, counting from 0 */
 enum
@@ -82,7 +77,7 @@ enum
 	DUMP_TIME_ZONE,
 	DUMP_BOUNDARY,
 	DUMP_REFRESH,
-	DUMP_OBSOLETE,				/* only in dumps of version 0.7.0 */
+	DUMP_OBSOLETE,				/* always null */
 	DUMP_STALE,					/* see stale_kinds() */
 	DUMP_ENTRIES,
 	DUMP_COLUMNS
@@ -323,25 +318,6 @@ mirror_dump_rows(RowCallback callback, void *arg)
 	}
 	ExecDropSingleTupleTableSlot(output.slot);
 	table_close(format, AccessShareLock);
-}
-
-/* RowCallback: adds a row to the result of the ReturnSetInfo arg. */
-static void
-add_to_result(TupleTableSlot *row, void *arg)
-{
-	tuplestore_puttupleslot(((ReturnSetInfo *) arg)->setResult, row);
-}
-
-/*
- * Returns the rows of mirror_dump_rows().  Only the SQL objects of version 0.8.0 call this, in a
- * dump that precedes the update.
- */
-Datum
-lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
-{
-	InitMaterializedSRF(fcinfo, 0);
-	mirror_dump_rows(add_to_result, fcinfo->resultinfo);
-	return (Datum) 0;
 }
 
 /* ---- restoring ---- */
@@ -648,8 +624,8 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 				errmsg("it has already been used in this database"),
 				errhint("Its cold rows are unchanged.  Restore the whole dump into a new database."));
 
-	/* Reject a number that could overflow, and an unrepaired restore. */
-	if (state.refresh > PG_INT64_MAX / 2 || strpbrk(stale, UNREPAIRED_KINDS) != NULL)
+	/* Reject a number that could overflow. */
+	if (state.refresh > PG_INT64_MAX / 2)
 		throw_mismatch();
 	mirror->phase = MIRROR_RESTORED;
 	mirror->source = source;
@@ -772,12 +748,10 @@ mirror_restore_row(const TupleTableSlot *slot)
 	Assert(slot->tts_nvalid == DUMP_COLUMNS);
 	memcpy(row.values, slot->tts_values, sizeof row.values);
 	memcpy(row.nulls, slot->tts_isnull, sizeof row.nulls);
-	if (row.nulls[DUMP_MIRROR] || row.nulls[DUMP_SOURCE] || row.nulls[DUMP_QUEUE_COLUMNS])
+	if (row.nulls[DUMP_MIRROR] || row.nulls[DUMP_SOURCE] || row.nulls[DUMP_QUEUE_COLUMNS] ||
+		row.nulls[DUMP_BOUNDARY] || row.nulls[DUMP_TIERING_COLUMN])
 		throw_mismatch();
-
-	/* Version 0.7.0 also dumped the mirrors without a boundary. */
-	if (!row.nulls[DUMP_BOUNDARY] && !row.nulls[DUMP_TIERING_COLUMN])
-		try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
+	try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
 	CommandCounterIncrement();
 }
 

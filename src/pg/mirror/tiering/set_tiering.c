@@ -41,7 +41,7 @@ enum
 	ARG_KEEP_LOCAL,
 	ARG_KEEP_LAKE,
 	ARG_RESET,
-	ARG_TRANSPARENT				/* missing in version 0.9.0 */
+	ARG_TRANSPARENT
 };
 
 /* With more entries, a list of their keys might not be hashed. */
@@ -312,12 +312,6 @@ reset_policy(FunctionCallInfo fcinfo, Mirror *policy)
 	return count;
 }
 
-static bool
-has_transparent_argument(FunctionCallInfo fcinfo)
-{
-	return PG_NARGS() > ARG_TRANSPARENT && !PG_ARGISNULL(ARG_TRANSPARENT);
-}
-
 /* Merges the arguments into the mirror's policy.  What they leave null stays as it is. */
 static void
 change_policy(FunctionCallInfo fcinfo, Mirror *mirror)
@@ -325,15 +319,12 @@ change_policy(FunctionCallInfo fcinfo, Mirror *mirror)
 	Mirror		policy = *mirror;
 	int			changes = reset_policy(fcinfo, &policy) +
 		!PG_ARGISNULL(ARG_KEEP_LOCAL) + !PG_ARGISNULL(ARG_KEEP_LAKE) +
-		has_transparent_argument(fcinfo);
+		!PG_ARGISNULL(ARG_TRANSPARENT);
 
-	/* In version 0.8.0, a null column moved the cold rows back. */
 	if (PG_ARGISNULL(ARG_COLUMN) && (changes == 0 || policy.tiering_column == NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				errmsg("argument \"%s\" must not be NULL", "column"),
-				policy.tiering_column != NULL ?
-				errhint("To move the cold rows back, call lake.stop_tiering().") : 0);
+				errmsg("argument \"%s\" must not be NULL", "column"));
 	if (!PG_ARGISNULL(ARG_COLUMN))
 		policy.tiering_column = NameStr(*PG_GETARG_NAME(ARG_COLUMN));
 	if (!PG_ARGISNULL(ARG_KEEP_LOCAL))
@@ -352,10 +343,10 @@ choose_transparency(FunctionCallInfo fcinfo, Mirror *mirror, bool is_first)
 {
 	bool		was_transparent = mirror->is_transparent;
 
-	if (has_transparent_argument(fcinfo))
+	if (!PG_ARGISNULL(ARG_TRANSPARENT))
 		mirror->is_transparent = PG_GETARG_BOOL(ARG_TRANSPARENT);
 	else if (is_first && !was_transparent)
-		tiering_require_choice(mirror->source, PG_NARGS() > ARG_TRANSPARENT ? ERROR : WARNING);
+		tiering_require_choice(mirror->source);
 	if (!mirror->is_transparent || was_transparent)
 		return;
 	transparency_check_new(mirror);
@@ -420,7 +411,7 @@ store_policy(FunctionCallInfo fcinfo)
 static bool
 only_ends_transparency(FunctionCallInfo fcinfo)
 {
-	return has_transparent_argument(fcinfo) && !PG_GETARG_BOOL(ARG_TRANSPARENT) &&
+	return !PG_ARGISNULL(ARG_TRANSPARENT) && !PG_GETARG_BOOL(ARG_TRANSPARENT) &&
 		PG_ARGISNULL(ARG_COLUMN) && PG_ARGISNULL(ARG_KEEP_LOCAL) && PG_ARGISNULL(ARG_KEEP_LAKE) &&
 		(PG_ARGISNULL(ARG_RESET) || ARR_NDIM(PG_GETARG_ARRAYTYPE_P(ARG_RESET)) == 0);
 }

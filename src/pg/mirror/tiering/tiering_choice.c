@@ -50,7 +50,7 @@ dependent_views(Oid relid)
 }
 
 void
-tiering_require_choice(Oid source, int elevel)
+tiering_require_choice(Oid source)
 {
 	Relation	rel = table_open(source, NoLock);
 	StringInfo	objects = makeStringInfo();
@@ -66,14 +66,12 @@ tiering_require_choice(Oid source, int elevel)
 			appendStringInfo(objects, "%s%s", objects->len > 0 ? ", " : "", name);
 	}
 	if (objects->len > 0)
-		ereport(elevel,
+		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("tiering table \"%s\" would hide its old rows from objects that depend on it",
 					   get_rel_name(source)),
 				errdetail("These would see only the hot rows: %s.", objects->data),
-				elevel >= ERROR ?
-				errhint("Specify transparent => true to keep all rows under the table's name, or transparent => false to accept that.") :
-				errhint("Run ALTER EXTENSION lakefdw UPDATE, and call lake.set_tiering() with transparent => true."));
+				errhint("Specify transparent => true to keep all rows under the table's name, or transparent => false to accept that."));
 }
 
 /*

@@ -5,11 +5,10 @@
 #define LAKE_TIERING_CHOICE_H
 
 /*
- * Reports the views and the row-level security of a locked table, if it has any, which would lose
- * the cold rows unless it is transparent.  elevel is ERROR, with 22023, or WARNING if the SQL
- * objects are too old to offer the choice.
+ * Raises 22023 if a locked table has views or row-level security, which would lose the cold rows
+ * unless it is transparent.
  */
-extern void tiering_require_choice(Oid source, int elevel);
+extern void tiering_require_choice(Oid source);
 
 /*
  * Sends a warning for each key and foreign key of a locked table or of one of its partitions, since
