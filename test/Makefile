@@ -13,7 +13,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 
 .PHONY: demo demo-shell test-deps test coverage $(SUITE_TARGETS) check-installed check-versions \
 	production-deps assertion-deps check-assertions check-small check-cloud \
-	check-engines check-clients check-tools check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients check-tools check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint lint-deps lint-new indent-deps indent check-indent typedefs
 
 # The checks before a release, and the fuzzers with their time limits, need the optimized build.
 interop check-arm64 check-fuzz: export OPTIMIZE ?= 1
@@ -121,6 +121,17 @@ lint: all $(UNUSED_STAND_INS:src/%.c=$(BUILD)/server/%.o)
 	@test/support/python test/lint/test_conditionals.py
 	@test/support/python test/lint/layers.py $(BUILD)/core $(BUILD)/server $(BUILD)/program
 	@test/support/python test/lint/lint.py
+
+lint-deps:
+	@test/support/deps.sh clang-tidy-22 libperl-critic-perl shellcheck
+
+# With assertions, the analyzer knows the invariants.
+TIDY_FLAGS = -std=gnu23 -D_GNU_SOURCE -Isrc -Itest/fixtures -Itest/conformance -DLAKE_ASSERTIONS \
+	-Xclang -analyzer-config -Xclang max-nodes=25000 -w
+lint-new: export CORE_FLAGS = $(TIDY_FLAGS) $(GATEWAY_CFLAGS)
+lint-new: export SERVER_FLAGS = $(TIDY_FLAGS) -isystem $(includedir_server) -DUSE_ASSERT_CHECKING=1
+lint-new: lint-deps
+	@test/lint/linters.sh $(FILES)
 
 indent-deps:
 	@test/support/deps.sh git pg-bsd-indent universal-ctags

@@ -17,6 +17,19 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends make
       - run: make docs
 
+  lint:
+    runs-on: ubuntu-latest
+    container: postgres:15-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates make
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: make deps
+      - run: make lint-new
+
   test:
     name: PostgreSQL ${{ matrix.postgres }}, ${{ matrix.debian }}
     runs-on: ubuntu-latest
