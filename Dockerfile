@@ -23,5 +23,5 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
 # initdb copies the sample, so this also holds when the image's command is replaced.
 RUN echo "shared_preload_libraries = 'lakefdw'" >>"/usr/share/postgresql/$PG_MAJOR/postgresql.conf.sample"
 # The warehouse of the README's quick start
-RUN install -d -o postgres -g postgres /srv/lake
+RUN install -d -m 750 -o postgres -g postgres /srv/lake
 VOLUME /srv/lake

@@ -191,13 +191,21 @@ local_sync_directory(const char *directory, bool must_open, StoreError *error)
 	return ok;
 }
 
+mode_t
+local_inherited_mode(const struct stat *directory)
+{
+	/* Otherwise, the group's permissions would pass to another group. */
+	bool		keeps_group = (directory->st_mode & S_ISGID) != 0 || directory->st_gid == getegid();
+
+	return S_IRWXU | (keeps_group ? directory->st_mode & (S_IRWXG | S_ISVTX) : 0);
+}
+
 /*
  * Creates a subdirectory of *fd, which another session may be doing too, and
- * replaces *fd with it.  mask limits the permissions that it inherits.
+ * replaces *fd with it.
  */
 static bool
-descend(int *fd, const char *path, const char *name, mode_t mask,
-		StoreError *error)
+descend(int *fd, const char *path, const char *name, StoreError *error)
 {
 	struct stat parent;
 	mode_t		saved_umask;
@@ -207,7 +215,7 @@ descend(int *fd, const char *path, const char *name, mode_t mask,
 		return local_fail(error, errno, "stat the directory of", path);
 	/* A later chmod would race with sessions that inherit the permissions. */
 	saved_umask = umask(0);
-	result = mkdirat(*fd, name, parent.st_mode & mask);
+	result = mkdirat(*fd, name, local_inherited_mode(&parent));
 	(void) umask(saved_umask);
 	if (result < 0 && errno != EEXIST)
 		return local_fail_write(error, errno, "create the directory of", path);
@@ -249,8 +257,7 @@ create_directories(const ObjectStore *store, int *fd, const char *path,
 
 		memcpy(name, path + at + 1, len);
 		name[len] = '\0';
-		/* A warehouse created in /tmp must not be world-writable. */
-		if (!descend(fd, path, name, is_root ? 0775 : 01777, error))
+		if (!descend(fd, path, name, error))
 			return false;
 		/* Syncing a file flushes directories only up to the allowed one. */
 		if (is_root && store->durable &&

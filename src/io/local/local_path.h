@@ -8,6 +8,7 @@
 #define LAKE_LOCAL_PATH_H
 
 #include <limits.h>
+#include <sys/stat.h>
 
 #include "io/store.h"
 
@@ -62,6 +63,12 @@ extern bool local_parent(const char *path, char parent[PATH_MAX],
  * failure, returns -1 and sets errno.
  */
 extern int	local_open_path(const char *directory);
+
+/*
+ * Returns the permissions for a new subdirectory of a directory.  It passes on those of its group,
+ * so that a warehouse can be shared with other engines, and none for other users.
+ */
+extern mode_t local_inherited_mode(const struct stat *directory);
 
 /*
  * Opens an allowed directory with O_PATH, optionally creating it and its

@@ -79,7 +79,7 @@ local_create_file(int directory_fd, const char *name, const char *path,
 	saved_umask = umask(0);
 	fd = openat(directory_fd, name,
 				O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
-				(status->st_mode & 0666) | 0600);
+				local_inherited_mode(status) & 0666);
 	(void) umask(saved_umask);
 	if (fd < 0)
 		local_fail_write(error, errno, "create", path);

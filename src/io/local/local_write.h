@@ -27,7 +27,7 @@ typedef struct LocalOutput
 } LocalOutput;
 
 /*
- * Creates a file with the permissions of its directory, and fills status.  path
+ * Creates a file as local_inherited_mode() permits, and fills status.  path
  * is for messages.  Returns a descriptor for writing, or -1 after setting error.
  */
 extern int	local_create_file(int directory_fd, const char *name,

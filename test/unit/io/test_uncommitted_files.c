@@ -277,15 +277,29 @@ permissions_follow_the_directory(LakeArena *arena)
 	lake_store_put(s->store, at(arena, s, "new/a"), bytes("1"));
 	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK(stat(at(arena, s, "new/a"), &status) == 0);
-	CHECK_INT(status.st_mode & 0777, 0644);
+	CHECK_INT(status.st_mode & 0777, 0640);
 	CHECK(stat(at(arena, s, "new"), &status) == 0);
-	CHECK_INT(status.st_mode & 0777, 0755);
+	CHECK_INT(status.st_mode & 0777, 0750);
 	if (chmod(s->lake, 0700) != 0)
 		abort();
 	lake_store_put(s->store, at(arena, s, "b"), bytes("1"));
 	uncommitted_sync(s->store, s->store->uncommitted);
 	CHECK(stat(at(arena, s, "b"), &status) == 0);
 	CHECK_INT(status.st_mode & 0777, 0600);
+
+	/* Only root can give the directory to a group that it is not in. */
+	if (chown(s->lake, (uid_t) -1, getegid() + 1) != 0)
+		return;
+	CHECK(chmod(s->lake, 0777) == 0);
+	lake_store_put(s->store, at(arena, s, "private"), bytes("1"));
+	CHECK(chmod(s->lake, 02777) == 0);
+	lake_store_put(s->store, at(arena, s, "shared/c"), bytes("1"));
+	uncommitted_sync(s->store, s->store->uncommitted);
+	CHECK(stat(at(arena, s, "private"), &status) == 0);
+	CHECK_INT(status.st_mode & 0777, 0600);
+	CHECK(stat(at(arena, s, "shared/c"), &status) == 0);
+	CHECK_INT(status.st_mode & 0777, 0660);
+	CHECK_INT(status.st_gid, getegid() + 1);
 }
 
 static void
