@@ -46,19 +46,19 @@ SELECT after('k', 'fast_forward(''k'', ''main'', ''dropped'')');
 SELECT after('k', 'set_current_snapshot(''k'', %s)', :'updated');
 \set VERBOSITY terse
 SELECT FROM lake.create_branch('k', 'b', ref => 'dropped');
-SELECT after('k', 'merge_branch(''k'', ''b'')');
+SELECT after('k', 'merge_branch(''k'', ''b'', force => true)');
 
 -- Newer values do not conflict, and survive "overwrite".
 UPDATE k SET note = 'new' WHERE id = 1;
 INSERT INTO k VALUES (4, 0, 'd');
-SELECT after('k', 'merge_branch(''k'', ''b'')');
+SELECT after('k', 'merge_branch(''k'', ''b'', force => true)');
 SELECT after('k', 'cherrypick_snapshot(''k'', %s, on_conflict => ''overwrite'')', :'inserted');
 
 -- A commit that has the column again would pass the missing values on as nulls.
 SET lakefdw.branch = 'b';
 UPDATE k SET v = 21 WHERE id = 2;
 RESET lakefdw.branch;
-SELECT after('k', 'merge_branch(''k'', ''b'')');
+SELECT after('k', 'merge_branch(''k'', ''b'', force => true)');
 
 -- A revert leaves the values that have been filled in since.
 SELECT FROM lake.set_current_snapshot('k', :compacted);

@@ -210,14 +210,31 @@ DO $$ BEGIN
   END LOOP;
 END $$;
 CALL edit('parts', '{metadata-log}', '[{"timestamp-ms": 1001, "metadata-file": "a"}, {"timestamp-ms": 1011, "metadata-file": "b"}]');
-\set VERBOSITY terse
-SELECT try($$SELECT lake.revert_snapshot('parts', snap('parts', 3))$$);
+-- Returns the rows after a revert of some snapshots, and rolls that back.
+CREATE FUNCTION reverted_parts(first int, last int) RETURNS int[] LANGUAGE plpgsql AS $$
+DECLARE
+  ids int[];
+BEGIN
+  PERFORM lake.revert_snapshot('parts', snap('parts', first), snap('parts', last));
+  ids := ARRAY(SELECT id FROM parts ORDER BY id);
+  RAISE 'undo';
+EXCEPTION WHEN raise_exception THEN RETURN ids;
+END $$;
+SELECT reverted_parts(3, 3);
 CALL edit('parts', '{metadata-log}', '[{"timestamp-ms": 1001, "metadata-file": "a"}]');
-SELECT try($$SELECT lake.revert_snapshot('parts', snap('parts', 3))$$);
-CALL edit('parts', '{snapshot-log}', (metadata('parts')->'snapshot-log') - 1);
-SELECT try(format($$SELECT lake.revert_snapshot('parts', snap('parts', %s), snap('parts', %s))$$, first, last))
-FROM (VALUES (2, 2), (3, 3), (2, 3)) r(first, last);
-\set VERBOSITY default
+SELECT reverted_parts(3, 3);
+CALL edit('parts', '{snapshot-log}', jsonb_build_array(
+  jsonb_build_object('timestamp-ms', 1000, 'snapshot-id', snap('parts', 1)),
+  jsonb_build_object('timestamp-ms', 1020, 'snapshot-id', snap('parts', 3))));
+SELECT reverted_parts(2, 2), reverted_parts(3, 3), reverted_parts(2, 3);
+
+-- Removing a whole file needs no column to be writable.
+CALL make('shapes', 'id int, g bytea', $$, format_version '3'$$, '{"write.delete.mode": "copy-on-write"}');
+INSERT INTO shapes VALUES (1);
+INSERT INTO shapes VALUES (2);
+CALL edit('shapes', '{schemas, 0, fields, 1, type}', '"geometry"');
+SELECT undo('shapes', 1);
+SELECT id FROM shapes;
 
 -- More moved rows than fit in work_mem
 CALL make('big', 'id int');

@@ -181,7 +181,7 @@ CREATE TABLE gone USING iceberg AS SELECT 1 AS id;
 SELECT moment() AS night \gset
 DROP TABLE gone;
 GRANT USAGE ON SCHEMA undo_rest TO regress_night_job;
-GRANT ALL ON plain, with_key TO regress_night_job;
+GRANT ALL ON plain, with_key, undo_shop.part TO regress_night_job;
 SET client_min_messages = warning;
 SET ROLE regress_night_job;
 SELECT rel, detail FROM lake.revert_schema('undo_rest', :'night');

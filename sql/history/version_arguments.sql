@@ -103,7 +103,9 @@ SELECT a, outcome(format('SELECT rows_removed FROM lake.revert_snapshot(''t'', %
 BEGIN;
 SELECT FROM lake.rollback_to_snapshot('t', :id2);
 INSERT INTO t VALUES (5);
+SAVEPOINT rolled_back;
 SELECT rows_removed FROM lake.revert_snapshot('t', since => :'at3');
+ROLLBACK TO rolled_back;
 SELECT rows_removed FROM lake.revert_snapshot('t', since => :'at1');
 TABLE t ORDER BY 1;
 SELECT FROM lake.create_branch('t', 'b');

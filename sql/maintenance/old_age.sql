@@ -101,9 +101,9 @@ SELECT detail FROM lake.merge_branch('r', 'b');
 SELECT FROM lake.rollback_to_snapshot('r', :good);
 CALL on_branch('b', 'INSERT INTO r VALUES (3)');
 SELECT merged('r', 'b');
--- A branch that is created on the undone commits is meant to return them.
+-- A branch that is created on the undone commits returns them only by force.
 SELECT FROM lake.create_branch('r', 'rescue', :bad);
-SELECT merged('r', 'rescue');
+SELECT merged('r', 'rescue'), merged('r', 'rescue', force => true);
 
 -- The same holds in a clone, whose first snapshot looks like that of REPLACE TABLE.
 CREATE TABLE original (id int, v int) USING iceberg;

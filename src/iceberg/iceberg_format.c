@@ -24,6 +24,7 @@
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/segment_index.h"
 #include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/snapshot_bond.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/changelog.h"
@@ -133,7 +134,7 @@ static const HistoryOps history_ops = {
 	.prefetch_changes = iceberg_prefetch_changes,
 	.check_snapshot = iceberg_check_snapshot,
 	.count_copies = iceberg_count_copies,
-	.committed_together = iceberg_committed_together
+	.find_bond = iceberg_find_bond
 };
 
 static size_t

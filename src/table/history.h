@@ -163,6 +163,24 @@ typedef struct ChangeSeries
 	void	   *state;			/* private to the format; initially NULL */
 } ChangeSeries;
 
+/* Whether another engine has added a snapshot and its child in one commit, weakest first */
+typedef enum SnapshotBond
+{
+	BOND_NONE,
+	BOND_POSSIBLE,				/* the metadata only suggests it */
+	BOND_PROVEN
+} SnapshotBond;
+
+/* A series of questions about the commits of a table; see lineage/commit_bounds.h */
+typedef struct CommitFinder
+{
+	LakeArena  *arena;			/* owns state */
+	const LakeTable *table;
+	ObjectStore *store;			/* may be NULL */
+	bool		is_quick;		/* read no earlier metadata for a proof? */
+	void	   *state;			/* private to the format; initially NULL */
+} CommitFinder;
+
 /*
  * The history operations of a TableFormat.  They describe the history up to
  * the given version of the table, even if later commits exist, and throw
@@ -253,11 +271,11 @@ typedef struct HistoryOps
 								 const SnapshotInfo *info, const ChangePlan *plan);
 
 	/*
-	 * Optional.  Is it known that another engine committed a snapshot and its
-	 * parent in one transaction?  Uses arena for temporary memory.
+	 * Optional, for a format in which one commit can add several snapshots.
+	 * Does the commit of a snapshot continue in a child?  If so, sets
+	 * *child_id.
 	 */
-	bool		(*committed_together) (LakeArena *arena, const LakeTable *table,
-									   const SnapshotInfo *parent, const SnapshotInfo *child);
+	SnapshotBond (*find_bond) (CommitFinder *finder, int64_t id, int64_t *child_id);
 
 	/*
 	 * Set by a format in which a commit can give a field any other type.  Do

@@ -97,6 +97,13 @@ class Session:
         return [tuple(int(value) if value and value.isdigit() else value for value in row)
                 for row in self.execute(sql, record).rows]
 
+    def rolled_back(self):
+        """Returns the ids of the snapshots that main has had, and has no longer."""
+        return set() if self.format == "delta" else {id for (id,) in self.query("""
+            SELECT a.snapshot_id FROM lake.history('t') JOIN lake.snapshots('t') s USING (snapshot_id),
+                lake.ancestors_of('t', s.snapshot_id) a
+            EXCEPT SELECT snapshot_id FROM lake.ancestors_of('t')""")}
+
     def name_snapshot(self, id, position):
         if self.format != "delta":
             self.variables[id] = f"s{len(self.variables)}"
@@ -392,7 +399,8 @@ class Table(Session):
     def step_fast_forward(self, name, to):
         require(self.branch == "main" and self.heads.get(name) and self.heads.get(to) and not self.state.pending)
         self.call("fast_forward", f"fast_forward('t', '{name}', '{to}')",
-                  self.heads[name] in self.ancestors(self.heads[to], visible=True))
+                  self.heads[name] in self.ancestors(self.heads[to], visible=True) and
+                  not (name == "main" and self.rolled_back() & set(self.ancestors(self.heads[to]))))
         if self.heads[name] not in self.ancestors(self.heads[to]):
             raise Failure("fast_forward discards commits", "")
         self.state.refs[name] = self.state.refs[to]

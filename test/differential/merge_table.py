@@ -454,6 +454,8 @@ class Table(Session):
             del commits[:commits.index(self.state.bases[branch]) + 1]
             # With nothing else, the merge needs force.
             require(commits or force)
+        # Others that it has rolled back need force, which lake.conflicts lacks.
+        require(not self.rolled_back() & {self.state.ids.get(commit) for commit in commits})
         # The base follows the commits that the target has taken already, and not reverted.
         reverted = set().union(*(commit.reverted.changes for commit in head.applied
                                  if commit.reverted in head.lineage))

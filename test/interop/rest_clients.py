@@ -5,7 +5,6 @@ mirrors.py calls check_rest_clients(), to save starting another Spark.
 
 import contextlib
 import datetime
-import json
 import os
 import subprocess
 import unittest.mock
@@ -16,26 +15,13 @@ from pyiceberg.catalog import load_catalog
 from pyiceberg.exceptions import CommitFailedException, ValidationException
 from pyiceberg.types import StringType
 
+import duckdb_process
 import engines
 import rest_clones
 import rest_scenario
 import restored_table
 from checks import check, check_equal
 from rest_scenario import PASSWORD, ROLE
-
-# Prints the rows or the error of each line of its input.
-DUCKDB = """
-import duckdb, importlib, json, pathlib, sys
-db = duckdb.connect()
-for name in "avro", "httpfs", "iceberg":
-    package = importlib.import_module("duckdb_extension_" + name)
-    db.load_extension(str(next(pathlib.Path(package.__path__[0]).rglob("*.duckdb_extension"))))
-for line in sys.stdin:
-    try:
-        print(json.dumps(db.execute(line).fetchall()), flush=True)
-    except duckdb.Error as error:
-        print(json.dumps(str(error)), flush=True)
-"""
 
 ZONE = "America/New_York"
 
@@ -113,17 +99,7 @@ class PyIceberg:
 @contextlib.contextmanager
 def attach_duckdb(uri, python=os.environ["DUCKDB_ICEBERG_PYTHON"]):
     """Yields a function that runs a statement, and returns its rows or raises RuntimeError."""
-    with subprocess.Popen([python, "-c", DUCKDB], text=True,
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        def duckdb(sql):
-            print(sql.replace("\n", " "), file=process.stdin, flush=True)
-            result = json.loads(process.stdout.readline())
-            if isinstance(result, str):
-                raise RuntimeError(f"{sql}: {result}")
-            return list(map(tuple, result))
-
-        # A slow statement would draw it among the results.
-        duckdb("SET enable_progress_bar = false")
+    with duckdb_process.start(python) as duckdb:
         duckdb(f"ATTACH '' AS shop (TYPE iceberg, ENDPOINT '{uri}', CLIENT_ID '{ROLE}', CLIENT_SECRET '{PASSWORD}')")
         yield duckdb
 

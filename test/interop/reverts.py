@@ -6,6 +6,7 @@ Both the server and the caller must be able to write to DIRECTORY.  PyIceberg us
 the hosted catalog of the database PGDATABASE, or the REST catalog REVERTS_REST_URI.
 """
 
+import glob
 import os
 import re
 import sys
@@ -14,7 +15,7 @@ import psycopg2
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from checks import check, finish
+from checks import check, check_equal, finish
 
 ROOT = sys.argv[1]
 REST_URI = os.environ.get("REVERTS_REST_URI")
@@ -31,23 +32,66 @@ def column(query):
     return [row[0] for row in db.fetchall()]
 
 
-def expect(name, first, last, action, outcome, parts=()):
-    """Reverts commits by number, and rolls back.  outcome is the rows, or the commits that the error names."""
+def expect(name, first, last, action, outcome):
+    """Reverts snapshots by number, and rolls back.  outcome is the rows, or the snapshots that the error names."""
     ids = column(f"SELECT snapshot_id FROM lake.ancestors_of('{name}')")[::-1]
 
-    def numbers(text):
-        return [ids.index(int(id)) for id in re.findall(r"\d+", text)]
-
-    db.connection.notices.clear()
     db.execute("BEGIN")
     try:
         db.execute("SELECT lake.revert_snapshot(%s, %s, %s, %s)", [name, ids[first], ids[last], action])
         found = " ".join(column(f"SELECT id || v FROM {name} ORDER BY id, v"))
     except psycopg2.errors.ObjectNotInPrerequisiteState as error:
-        found = numbers(error.diag.message_detail.split(":")[-1])
+        found = [ids.index(int(id)) for id in re.findall(r"\d+", error.diag.message_detail.split(":")[-1])]
     db.execute("ROLLBACK")
-    warned = numbers(" ".join(re.findall("DETAIL:.*", "".join(db.connection.notices))))
-    check(f"{name} {first}..{last} {action}", (found, warned) == (outcome, list(parts)), (found, warned))
+    check(f"{name} {first}..{last} {action}", found == outcome, found)
+
+
+def attempt(name, call):
+    """Calls a function and rolls back.  Returns the rows, or the hint of the error."""
+    db.execute("BEGIN")
+    try:
+        db.execute("SELECT lake." + call)
+        return " ".join(column(f"SELECT id || v FROM {name} ORDER BY id, v"))
+    except (psycopg2.errors.ObjectNotInPrerequisiteState, psycopg2.errors.InvalidParameterValue) as error:
+        return error.diag.message_hint
+    finally:
+        db.execute("ROLLBACK")
+
+
+def check_aged(table):
+    """The metadata log has lost an overwrite.  Earlier files prove it, until they are gone too."""
+    table.transaction().set_properties({"write.metadata.previous-versions-max": 2}).commit_transaction()
+    table.overwrite(data("10u"), "id >= 10")
+    last = table.current_snapshot()
+    first = table.snapshot_by_id(last.parent_snapshot_id)
+    db.execute("INSERT INTO aged VALUES (20, 'k')")
+    table.refresh()
+    for text in "21l", "22m":
+        table.append(data(text))
+    inside = f"to_timestamp({last.timestamp_ms - 1} / 1000.0)"
+    revert = f"revert_snapshot('aged', {last.snapshot_id})"
+    rollback = f"rollback_to_snapshot('aged', {first.snapshot_id})"
+    by_time = f"rollback_to_snapshot('aged', as_of => {inside})"
+    before, reverted = "1a 2b 10x 11y", "1a 2b 10x 11y 20k 21l 22m"
+    for call, rows in (revert, reverted), (rollback, before), (by_time, before):
+        check_equal(call, attempt("aged", call), rows)
+    check_equal("an explicit half", attempt("aged", f"set_current_snapshot('aged', {first.snapshot_id})"), "1a 2b")
+    if REST_URI:
+        return
+
+    for path in glob.glob(f"{ROOT}/reverts/aged/metadata/*.json"):
+        if not table.metadata_location.endswith(path):
+            os.remove(path)
+    readings = re.findall(r"pass (\d+, through => \d+)", attempt("aged", revert))
+    check_equal("both readings of a revert", [attempt("aged", f"revert_snapshot('aged', {text})") for text in readings],
+                [reverted, "1a 2b 20k 21l 22m"])
+    whole, part = re.findall(r"\d+", attempt("aged", rollback))
+    check_equal("both readings of a rollback", [attempt("aged", f"rollback_to_snapshot('aged', {whole})"),
+                                                attempt("aged", f"set_current_snapshot('aged', {part})")], [before, "1a 2b"])
+    start, end = re.findall(r"\d{4}-[^ ]+[ T][\d:.+]+", attempt("aged", by_time))
+    check_equal("both ends of a doubtful time",
+                [attempt("aged", f"rollback_to_snapshot('aged', as_of => {time})")
+                 for time in (f"timestamptz '{start}' - interval '1 ms'", f"'{end}'")], [before, "1a 2b 10u"])
 
 
 def with_pyiceberg():
@@ -79,9 +123,9 @@ def with_pyiceberg():
     table.append(data("20k"))
     expect("reloaded", 1, 1, "error", [2])
     expect("reloaded", 1, 1, "match", "1a 2b 12z 20k")
-    expect("reloaded", 2, 2, "error", "1a 2b 10x 10x 11y 11y 12z 20k", parts=[3])
-    expect("reloaded", 3, 3, "error", "1a 2b 20k", parts=[2])
-    expect("reloaded", 2, 3, "error", "1a 2b 10x 11y 20k")
+    expect("reloaded", 1, 1, "overwrite", [2])
+    for first, last in (2, 2), (3, 3), (2, 3):
+        expect("reloaded", first, last, "error", "1a 2b 10x 11y 20k")
 
     # An import is repeated, with the same file and another.
     table = create("imported")
@@ -98,9 +142,10 @@ def with_pyiceberg():
     table = create("upserted")
     table.upsert(data("10u 12z"), join_cols=["id"])
     expect("upserted", 1, 1, "skip", "1a 2b 10u 12z")
-    expect("upserted", 3, 3, "error", "1a 2b 11y 12z", parts=[2, 4])
-    expect("upserted", 2, 3, "error", "1a 2b 10x 11y 12z", parts=[4])
-    expect("upserted", 2, 4, "error", "1a 2b 10x 11y")
+    for first, last in (3, 3), (2, 3), (2, 4):
+        expect("upserted", first, last, "error", "1a 2b 10x 11y")
+    check_equal("cascade", attempt("upserted", "revert_snapshot('upserted', ref => 'main', cascade => true)"),
+                "1a 2b 10x 11y")
 
     table = create("picked")
     db.execute("SELECT lake.create_branch('picked', 'b')")
@@ -108,11 +153,11 @@ def with_pyiceberg():
     table.overwrite(data("10u 11u"), "id >= 10", branch="b")
     overwrite = table.snapshot_by_name("b")
     table.append(data("20k"), branch="b")
-    for snapshot, parts in (table.snapshot_by_name("b"), []), (overwrite, [str(overwrite.parent_snapshot_id)]):
-        db.connection.notices.clear()
-        db.execute("SELECT lake.cherrypick_snapshot('picked', %s)", [snapshot.snapshot_id])
-        warned = re.findall(r"DETAIL:\D*(\d+)", "".join(db.connection.notices))
-        check(f"picked with {len(parts)} other parts", warned == parts, warned)
+    for snapshot, rows in ((table.snapshot_by_name("b").snapshot_id, "1a 2b 10x 11y 20k"),
+                           (overwrite.snapshot_id, "1a 2b 10u 11u"), (overwrite.parent_snapshot_id, "1a 2b 10u 11u")):
+        check_equal("a pick from a branch", attempt("picked", f"cherrypick_snapshot('picked', {snapshot})"), rows)
+
+    check_aged(create("aged"))
 
 
 def with_deltalake():
@@ -138,6 +183,9 @@ def with_deltalake():
         expect(name, 1, 1, "error", [3])
         expect(name, 1, 1, "skip", "1a 2b" + written)
         expect(name, 3, 3, "error", "1a 2b 10x 11y")
+
+    write_deltalake(create("filtered"), data("10u"), mode="overwrite", predicate="id = 10")
+    expect("filtered", 0, 0, "error", "10u 11y")
 
     create("unchanged").update({"v": "v"}, predicate="id >= 10")
     write_deltalake(create("reloaded"), data("10x 11y"), mode="overwrite", predicate="id >= 10")

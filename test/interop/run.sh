@@ -144,6 +144,12 @@ check_others()
 	if begin reverts "reverting the commits of deltalake"; then
 		count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
 	fi
+	compare repairs "repairing random histories of PyIceberg and DuckDB" "$written" \
+		pyiceberg-sql pyiceberg duckdb
+	if begin repairs "repairing random histories of deltalake"; then
+		use_database delta_repairs
+		count "$DELTALAKE_PYTHON" test/interop/repairs.py "$written" deltalake
+	fi
 	if begin shared_merges "picking and merging in histories shared with PyIceberg and deltalake"
 	then
 		test/support/deps.sh locales-all >&2

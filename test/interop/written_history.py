@@ -177,7 +177,16 @@ class Script:
         return self.both_call("cherrypick_snapshot", (index,))
 
     def fast_forward(self):
-        return self.both_call("fast_forward", self.any_ref(), self.any_ref())
+        """Unlike Spark, we refuse to bring back commits that main has rolled back."""
+        branch, to, name = self.any_ref(), self.any_ref(), self.ours.name
+        if branch == "main" and self.ours.query(f"""
+                SELECT a.snapshot_id FROM lake.refs('{name}') r, lake.ancestors_of('{name}', r.snapshot_id) a
+                WHERE r.name = '{to}'
+                INTERSECT SELECT a.snapshot_id FROM lake.history('{name}') h JOIN lake.snapshots('{name}') s
+                    USING (snapshot_id), lake.ancestors_of('{name}', s.snapshot_id) a
+                EXCEPT SELECT snapshot_id FROM lake.ancestors_of('{name}')"""):
+            return None
+        return self.both_call("fast_forward", branch, to)
 
     def make_ref(self):
         kind = self.random.choice(["branch", "tag"])

@@ -5,6 +5,7 @@
  * Otherwise it is the modification time of the commit file, raised where necessary
  * so that times increase, as in Spark.
  */
+#include <stdckdint.h>
 #include <string.h>
 #include <time.h>
 
@@ -631,6 +632,28 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 	return collector.schemas.items;
 }
 
+/*
+ * Returns the copies of an overwrite with a predicate.  For that, delta-rs counts only the new rows,
+ * so the others in the added files are copies.
+ */
+static int64_t
+count_uncounted_rows(const CommitSummary *commit, const ChangePlan *plan)
+{
+	int64_t		new_rows = number_in(commit_info_member(commit->info, "operationMetrics"),
+									 "num_added_rows");
+	int64_t		count = 0;
+
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
+	{
+		const ScanTask *task = plan->files[i].task;
+
+		if (task->record_count < 0 || task->delete_count > 0 ||
+			ckd_add(&count, count, task->record_count))
+			return COPIED_UNKNOWN;
+	}
+	return new_rows >= 0 && count > new_rows ? count - new_rows : COPIED_UNKNOWN;
+}
+
 /* Spark and delta-rs count the copied rows in operationMetrics. */
 static int64_t
 count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const SnapshotInfo *info,
@@ -640,8 +663,6 @@ count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const
 	"num_target_rows_copied"};
 	CommitSummary commit;
 	LakeBytes	operation;
-
-	(void) plan;
 
 	/* Our own commits are named after the last of their statements. */
 	if (!delta_summarize(arena, delta_table(table), store, info->id, &commit) ||
@@ -658,10 +679,10 @@ count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const
 		if (count >= 0)
 			return count;
 	}
-	return token_is(operation, "\"WRITE\"") &&
-		commit_info_member(commit_info_member(commit.info, "operationParameters"),
-						   "predicate").data == NULL ?
-		0 : COPIED_UNKNOWN;
+	if (!token_is(operation, "\"WRITE\""))
+		return COPIED_UNKNOWN;
+	return commit_info_member(commit_info_member(commit.info, "operationParameters"),
+							  "predicate").data == NULL ? 0 : count_uncounted_rows(&commit, plan);
 }
 
 const HistoryOps delta_history_ops = {

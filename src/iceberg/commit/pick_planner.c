@@ -11,6 +11,7 @@
 #include "iceberg/update/branch_base.h"
 #include "runtime/assertion.h"
 #include "table/lineage/lineage.h"
+#include "table/lineage/rolled_back.h"
 
 typedef struct PickPlanner
 {
@@ -169,8 +170,30 @@ is_in_effect(const PickHistory *history, const SnapshotInfo *info)
 }
 
 /*
+ * Returns the position of the newest of the source's unmerged commits that main has rolled back, or
+ * planner->ahead if there is none.
+ */
+static size_t
+find_rolled_back(const PickPlanner *planner)
+{
+	const PickHistory *history = &planner->history;
+	const LakeSnapshot *current = planner->table->current_snapshot;
+	size_t		count;
+	const SnapshotLogEntry *log = view_log(planner->arena, history->view, &count);
+	const bool *is_rolled_back = rolled_back_find(planner->arena, history->index, log, count,
+												  current == NULL ? -1 : current->id);
+	size_t		i = 0;
+
+	while (i < planner->ahead && !is_rolled_back[planner->source[i] - history->index->snapshots])
+		i++;
+	return i;
+}
+
+/*
  * Sets *count to the number of the source's commits after the branch's base, and returns false if
  * that is unknown.  For a past merge, whose base has since moved, it counts back to merged_id.
+ *
+ * Only the hosted catalog records the base.  Otherwise it is known if main has rolled it back.
  */
 static bool
 locate_base(const PickPlanner *planner, size_t *count)
@@ -178,8 +201,13 @@ locate_base(const PickPlanner *planner, size_t *count)
 	const PickRequest *request = planner->request;
 
 	if (request->merged_id == 0)
-		return branch_base_locate(planner->arena, planner->table, request->branch, planner->source,
-								  planner->source_count, count);
+	{
+		if (branch_base_locate(planner->arena, planner->table, request->branch, planner->source,
+							   planner->source_count, count))
+			return true;
+		*count = find_rolled_back(planner);
+		return *count < planner->ahead;
+	}
 	for (*count = 0; *count < planner->source_count;)
 	{
 		if (planner->source[(*count)++]->id == request->merged_id)
@@ -277,6 +305,25 @@ select_unmerged(PickPlanner *planner)
 	while (planner->behind > 0 && planner->count > 0 &&
 		   is_in_effect(&planner->history, planner->source[planner->count - 1]))
 		planner->count--;
+}
+
+/*
+ * Sets an obstacle if a merge would apply commits that main has rolled back.  The branch may have
+ * been created on them, or another engine may have published them without moving its base.  Another
+ * branch can be fast-forwarded over them, since they remain recognizable there.
+ */
+static void
+check_rolled_back(PickPlanner *planner)
+{
+	const PickRequest *request = planner->request;
+
+	if (planner->plan->obstacle != NULL || request->is_forced || request->merged_id != 0 ||
+		(request->branch == NULL && planner->behind == 0) ||
+		find_rolled_back(planner) >= (planner->count < planner->ahead ? planner->count :
+									  planner->ahead))
+		return;
+	planner->plan->obstacle = "The merge would bring back commits that \"main\" has rolled back.";
+	planner->plan->hint = "Pass force => true if they are to return, or cherry-pick the later commits.";
 }
 
 /* ---- checking them ---- */
@@ -466,7 +513,10 @@ iceberg_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 	read_history(&planner);
 	if (request->first_id == -1)
+	{
 		select_unmerged(&planner);
+		check_rolled_back(&planner);
+	}
 	else
 		select_range(&planner);
 	lake_assert(planner.count <= planner.source_count);

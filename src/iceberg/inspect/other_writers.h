@@ -6,10 +6,8 @@
 
 #include "table/history.h"
 
-/* These implement the HistoryOps members of the same names.  They read no files. */
+/* Implements HistoryOps.count_copies.  Reads no files. */
 extern int64_t iceberg_count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 									const SnapshotInfo *info, const ChangePlan *plan);
-extern bool iceberg_committed_together(LakeArena *arena, const LakeTable *table,
-									   const SnapshotInfo *parent, const SnapshotInfo *child);
 
 #endif							/* LAKE_OTHER_WRITERS_H */

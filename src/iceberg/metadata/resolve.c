@@ -6,7 +6,8 @@
  * that time, according to the snapshot log.  That can be a snapshot that was
  * later rolled back, but never one that was only staged or on another branch.
  * Clock skew between writers can leave the log's timestamps out of order.
- * A time in a gap of the log selects nothing; see log_gap.c.
+ * A time in a gap of the log selects nothing; see log_gap.c.  A time inside
+ * another engine's commit selects the version before that commit.
  *
  * See Iceberg spec, "Snapshot References" and "Point in Time Reads".
  */
@@ -20,6 +21,7 @@
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
+#include "table/lineage/commit_bounds.h"
 #include "table/lineage/lineage.h"
 #include "table/segment.h"
 #include "types/type.h"
@@ -306,11 +308,11 @@ find_next_entry(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	return count > 0 && log[0].timestamp_ms == segment->log_until_ms ? &log[0] : NULL;
 }
 
+/* Returns the version that the log has for a time, and sets *since_ms to the time of its entry. */
 static LakeVersion
-resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_us)
+resolve_in_log(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_ms,
+			   int64_t *since_ms)
 {
-	/* Round down, including for times before 1970. */
-	int64_t		time_ms = time_us / 1000 - (time_us % 1000 < 0);
 	const LakeTable *file = find_log(arena, table, store, time_ms);
 	size_t		count;
 	const SnapshotLogEntry *log = iceberg_snapshot_log(arena, file, &count);
@@ -343,7 +345,32 @@ resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64
 						lake_printf(arena, "The next usable time is %s.",
 									time_text(arena, next->timestamp_ms)),
 						"the table's history as of %s has expired", time_text(arena, time_ms));
+	*since_ms = found->timestamp_ms;
 	return fixed_version(table, snapshot);
+}
+
+static LakeVersion
+resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_us)
+{
+	/* Round down, including for times before 1970. */
+	int64_t		time_ms = time_us / 1000 - (time_us % 1000 < 0);
+	int64_t		since_ms = 0;
+	LakeVersion version = resolve_in_log(arena, table, store, time_ms, &since_ms);
+	CommitFinder finder;
+	CommitBounds bounds;
+
+	/*
+	 * If main was moved to the snapshot later, it has really had that
+	 * version.
+	 */
+	if (version.snapshot == NULL || version.snapshot->timestamp_ms != since_ms)
+		return version;
+	finder = commit_finder(lake_arena_create(arena, "lake commits"), table, store);
+	if (commit_spans_time(&finder, version.snapshot->id, time_ms, &bounds) &&
+		bounds.first->timestamp_ms > INT64_MIN)
+		version = resolve_in_log(arena, table, store, bounds.first->timestamp_ms - 1, &since_ms);
+	lake_arena_destroy(finder.arena);
+	return version;
 }
 
 /* ---- refs ---- */

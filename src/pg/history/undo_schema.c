@@ -110,23 +110,27 @@ omit_table(UndoneTable *table, const char *reason)
 	table->outcome = (TableOutcome) {table->outcome.relid, -1, -1, .detail = reason};
 }
 
-/* Returns true, with a warning, if a table has a lake partition in another schema. */
-static bool
-warn_of_outside_partition(Oid parent)
+/*
+ * Adds the lake partitions that the schema's tables have in other schemas.  Without them, such a
+ * table would show a mix of two times.
+ */
+static List *
+add_outside_partitions(List *relids)
 {
-	foreach_oid(relid, find_all_inheritors(parent, AccessShareLock, NULL))
+	List	   *result = list_copy(relids);
+
+	foreach_oid(parent, relids)
 	{
-		if (get_rel_namespace(relid) == get_rel_namespace(parent) ||
-			!is_lake_foreign_table(relid) || replica_table.is_replica(relid))
+		if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE)
 			continue;
-		ereport(WARNING,
-				errmsg("omitting the partitions of table \"%s\" in other schemas, such as \"%s.%s\"",
-					   get_rel_name(parent), get_namespace_name(get_rel_namespace(relid)),
-					   get_rel_name(relid)),
-				errhint("Repair those partitions separately."));
-		return true;
+		foreach_oid(relid, find_all_inheritors(parent, AccessShareLock, NULL))
+		{
+			if (get_rel_namespace(relid) != get_rel_namespace(parent) &&
+				is_lake_foreign_table(relid))
+				result = list_append_unique_oid(result, relid);
+		}
 	}
-	return false;
+	return result;
 }
 
 /* Returns the reason for omitting a relation without opening it, or NULL. */
@@ -139,9 +143,7 @@ find_omission(Oid relid)
 	bool		shows_main;
 
 	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE)
-		return warn_of_outside_partition(relid) ?
-			"Omitted: only its partitions have rows, and those in other schemas are omitted too." :
-			"Omitted: only its partitions have rows.";
+		return "Omitted: only its partitions have rows.";
 	if (!is_lake_foreign_table(relid))
 		return "Omitted: it is not a lake table.";
 	if (replica_table.is_replica(relid))
@@ -262,7 +264,7 @@ lock_tables(SchemaUndo *undo)
 	List	   *relids = NIL;
 	List	   *expected = NIL;
 
-	undo->relids = schema_lock_relations(undo->schema, AccessShareLock);
+	undo->relids = add_outside_partitions(schema_lock_relations(undo->schema, AccessShareLock));
 	foreach_oid(relid, undo->relids)
 	{
 		if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
@@ -315,6 +317,44 @@ is_created_since(const UndoneTable *table, TimestampTz since)
 		 table_was_empty_before(arena, lake, table->relation->store, first));
 }
 
+/* Might the selected role, if there is one, have committed to a table? */
+static bool
+may_have_commits(const SchemaUndo *undo, const UndoneTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator;
+	const SnapshotInfo *info;
+
+	if (undo->selection.role == NULL)
+		return true;
+	iterator = view_snapshots(arena, relation_history(table->relation, WHOLE_HISTORY));
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (strings_equal(snapshot_author(info), undo->selection.role))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Refuses to omit a new partition that has rows, since its parent would keep them.  We cannot empty
+ * it instead, because they may have been moved there, as by lake.archive_partition().
+ */
+static void
+check_new_partition(const SchemaUndo *undo, const UndoneTable *table)
+{
+	const LakeSnapshot *snapshot = table->relation->snapshot;
+
+	if (get_rel_relispartition(table->outcome.relid) && snapshot != NULL &&
+		snapshot->total_records != 0 && may_have_commits(undo, table))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo the changes of partition \"%s\", whose history begins after that time",
+					   table->relation->name),
+				errdetail("Its rows may be new, or may have been moved from another partition."),
+				errhint("To remove them, TRUNCATE the partition first. To keep them, detach it for the call."));
+}
+
 /*
  * Finds out whether a table has anything to undo.  If it has no version at the start, it is omitted
  * if it has been created since, and is an error otherwise.
@@ -331,6 +371,8 @@ plan_table(SchemaUndo *undo, UndoneTable *table)
 		ReThrowError(error);
 	else if (is_created_since(table, undo->selection.since))
 	{
+		check_new_partition(undo, table);
+
 		/*
 		 * Warn if it has commits.  They may be among those that the user
 		 * wants undone, and another engine's table may merely have been
@@ -585,7 +627,7 @@ plan_revert(SchemaUndo *undo, const UndoneTable *table)
 	undo->selected.roles = list_union(undo->selected.roles, copyObject(request.selected.roles));
 	undo->selected.has_match |= request.selected.has_match;
 	MemoryContextSwitchTo(caller);
-	selection_check_start(&undo->selection, table->relation, request.path);
+	selection_check_start(&undo->selection, table->relation, request.path, false);
 	if (runs.count > 0 && format_stages_rows(table->relation->table->format))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

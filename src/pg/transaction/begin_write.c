@@ -354,7 +354,7 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 
 /* Reports now what would make writing the files fail, which may happen only at commit. */
 static void
-check_files_writable(const PendingTable *table, PendingUse use)
+check_files_writable(const PendingTable *table, PendingUse use, bool may_copy)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ObjectStore *store = table->relation->store;
@@ -378,7 +378,7 @@ check_files_writable(const PendingTable *table, PendingUse use)
 	if (use != PENDING_DELETE && write->row_check != NULL && write->row_check->unsupported != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "%s", write->row_check->unsupported);
 	lake_store_check_writable(store, arena, write->data_directory);
-	if (use != PENDING_DELETE || write->delete_mode == CHANGE_COPY_ON_WRITE)
+	if (use != PENDING_DELETE || (may_copy && write->delete_mode == CHANGE_COPY_ON_WRITE))
 		data_writer_check(arena, write);
 }
 
@@ -476,8 +476,9 @@ check_same_access(const PendingTable *table, const LakeRelation *relation)
 				errdetail("The transaction has changed or locked the lake table using another lock_provider, lock_path or timeline_time_zone."));
 }
 
-PendingTable *
-pending_begin(const LakeRelation *relation, PendingUse use)
+/* Implements pending_begin().  may_copy says whether to check now that rows can be copied. */
+static PendingTable *
+begin_use(const LakeRelation *relation, PendingUse use, bool may_copy)
 {
 	bool		changes_rows = use != PENDING_LOCK && use != PENDING_HISTORY;
 	PendingTable *table;
@@ -520,7 +521,19 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	if (changes_rows)
 	{
 		check_snapshot(table, use);
-		check_files_writable(table, use);
+		check_files_writable(table, use, may_copy);
 	}
 	return table;
+}
+
+PendingTable *
+pending_begin(const LakeRelation *relation, PendingUse use)
+{
+	return begin_use(relation, use, true);
+}
+
+PendingTable *
+pending_begin_removal(const LakeRelation *relation)
+{
+	return begin_use(relation, PENDING_DELETE, false);
 }

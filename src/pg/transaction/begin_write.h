@@ -21,6 +21,12 @@
 extern PendingTable *pending_begin(const LakeRelation *relation, PendingUse use);
 
 /*
+ * Like pending_begin() with PENDING_DELETE, for a caller that ends the log at once.  A column that
+ * cannot be written is then an error only if rows have to be copied.
+ */
+extern PendingTable *pending_begin_removal(const LakeRelation *relation);
+
+/*
  * Raises the error of pending_begin() for a foreign table that its options make
  * read-only, without reading the lake table.
  */

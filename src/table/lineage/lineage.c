@@ -25,8 +25,8 @@ snapshot_starts_empty(const SnapshotInfo *info)
 		strcmp(added == NULL ? "0" : added, total) == 0;
 }
 
-static bool
-is_own_commit(const SnapshotInfo *info)
+bool
+snapshot_is_own(const SnapshotInfo *info)
 {
 	const char *engine = snapshot_summary_value(info, "engine-name");
 
@@ -71,7 +71,7 @@ table_state_before(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	 * without files.  If we have added some, a replacement that left no
 	 * snapshot lies in between.
 	 */
-	if (is_own_commit(info))
+	if (snapshot_is_own(info))
 		return superseded == NULL ||
 			(snapshot_summary_id(info, "total-data-files", &files) && files == 0);
 	if (superseded != NULL && table_log_has_gap(arena, table, store, superseded, superseded + 1))
@@ -96,7 +96,7 @@ table_was_empty_before(LakeArena *arena, const LakeTable *table, ObjectStore *st
 bool
 snapshot_keeps_row_ids(const SnapshotInfo *info)
 {
-	return is_own_commit(info) || snapshot_summary_value(info, "iceberg-version") != NULL;
+	return snapshot_is_own(info) || snapshot_summary_value(info, "iceberg-version") != NULL;
 }
 
 /* ---- the commits between two snapshots ---- */

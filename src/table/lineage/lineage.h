@@ -37,4 +37,7 @@ extern bool table_was_empty_before(LakeArena *arena, const LakeTable *table, Obj
 extern SnapshotLineage table_lineage(LakeArena *arena, const LakeTable *table,
 									 ObjectStore *store, int64_t from, int64_t to);
 
+/* Was a snapshot made by lakefdw, and not by another engine? */
+extern bool snapshot_is_own(const SnapshotInfo *info);
+
 #endif							/* LAKE_LINEAGE_H */

@@ -29,49 +29,6 @@ get_force(FunctionCallInfo fcinfo, int argument)
 
 /* ---- cherry-pick ---- */
 
-/*
- * Warns if a pick begins or ends in the middle of a transaction.  Another engine can commit an
- * overwrite or upsert as two snapshots, and its final append alone would duplicate keys.
- */
-static void
-warn_if_partial(const Pick *pick)
-{
-	LakeArena  *arena = lake_current_arena();
-	const LakeTable *table = pick->head->table;
-	const HistoryOps *history = table->format->history;
-	const HistoryView *view;
-	const SnapshotIndex *index;
-	const bool *is_current;
-
-	if (history->committed_together == NULL)
-		return;
-	view = relation_history(pick->head,
-							relation_period(pick->head, pick->first_id, pick->source_id));
-	index = snapshot_index_build(arena, view_snapshots(arena, view));
-	is_current = snapshot_index_ancestors(arena, index, inspect_current_id(table));
-	for (size_t i = 0; i < index->count; i++)
-	{
-		const SnapshotInfo *info = &index->snapshots[i];
-		const SnapshotInfo *parent = info->has_parent ?
-			snapshot_index_find(index, info->parent_id) : NULL;
-		bool		is_first = info->id == pick->first_id;
-		bool		follows_last = parent != NULL && parent->id == pick->source_id;
-
-		if (parent == NULL || !(is_first || follows_last))
-			continue;
-		if (is_current[parent - index->snapshots] ||
-			!history->committed_together(arena, table, parent, info))
-			continue;
-		ereport(WARNING,
-				errmsg("cherry-picking only part of a transaction on lake table \"%s\"",
-					   change_table_name(pick->head)),
-				errdetail("Snapshot %lld was committed in the same transaction.",
-						  (long long) (is_first ? parent : info)->id),
-				errhint("Use \"through\" to pick all of it. Otherwise, replaced rows may be "
-						"missing or duplicated."));
-	}
-}
-
 /* Cherry-picks the selected commits to main, and returns the function's result row. */
 static Datum
 cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, CommitSelection selection,
@@ -91,7 +48,6 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, CommitSelectio
 	pick.action = action;
 	pick.is_forced = get_force(fcinfo, 2);
 	outcome = pick_apply(&pick);
-	warn_if_partial(&pick);
 	sequences_cover_rows(relation->relid, outcome.previous_id);
 	return outcome_row(fcinfo, &outcome);
 }

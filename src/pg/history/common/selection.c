@@ -2,7 +2,8 @@
  * Selecting the commits of a revert or a cherry-pick.
  *
  * Ids and refs name commits, inclusively.  A time lies between commits: the version that was
- * current at "since" is the last good one, and must not be reverted.
+ * current at "since" is the last good one, and must not be reverted.  Either way, all snapshots of
+ * a commit are selected, or none (whole_commits.c).
  */
 #include "postgres.h"
 
@@ -17,12 +18,14 @@
 #include "pg/functions/arguments.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/selection.h"
+#include "pg/history/common/whole_commits.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
+#include "table/lineage/rolled_back.h"
 
 /* The default of committed_by.  As in GRANT, it means everyone, and no role can have this name. */
 #define ANY_ROLE "public"
@@ -150,6 +153,8 @@ selection_from_arguments(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	selection.ids.first_id = selection.ids.last_id = resolve_commit(relation, first, true);
 	if (has_last)
 		selection.ids.last_id = resolve_commit(relation, last, false);
+	selection.names_both_ends = has_last && first.kind == LAKE_SELECT_SNAPSHOT &&
+		last.kind == LAKE_SELECT_SNAPSHOT;
 	return selection;
 }
 
@@ -162,7 +167,7 @@ selection_as_arguments(const CommitSelection *selection, const char *operation)
 		appendStringInfo(text, "%s => %lld", operation, (long long) selection->ids.first_id);
 	else
 		appendStringInfo(text, "since => '%s'", timestamptz_to_str(selection->since));
-	if (selection->ids.last_id != selection->ids.first_id)
+	if (selection->ids.last_id != selection->ids.first_id || selection->names_both_ends)
 		appendStringInfo(text, ", through => %lld", (long long) selection->ids.last_id);
 	if (selection->is_by_time && !TIMESTAMP_IS_NOEND(selection->until))
 		appendStringInfo(text, ", until => '%s'", timestamptz_to_str(selection->until));
@@ -180,8 +185,7 @@ selection_as_arguments(const CommitSelection *selection, const char *operation)
 static bool
 has_author(const CommitSelection *selection, const SnapshotInfo *info)
 {
-	return selection->role == NULL ||
-		strings_equal(snapshot_summary_value(info, SUMMARY_USER), selection->role);
+	return selection->role == NULL || strings_equal(snapshot_author(info), selection->role);
 }
 
 /*
@@ -335,7 +339,7 @@ select_marked(const CommitSelection *selection, const RevertPath *path, bool *ma
 	for (int i = 0; i < path->count; i++)
 	{
 		const SnapshotInfo *info = &path->commits[i].info;
-		const char *author = snapshot_summary_value(info, SUMMARY_USER);
+		const char *author = snapshot_author(info);
 
 		marks[i] &= !is_maintenance(info);
 		if (marks[i] && !has_author(selection, info) && author != NULL)
@@ -364,14 +368,14 @@ select_span(const CommitSelection *selection, const RevertPath *path, CommitSpan
  * passed over.  The range is also returned as it is if path is NULL or does not have it.
  */
 static SelectedCommits
-select_by_id(const CommitSelection *selection, const RevertPath *path)
+select_by_id(const CommitSelection *selection, CommitRange ids, const RevertPath *path)
 {
-	CommitSpan	span = path == NULL ? (CommitSpan) {-1} : revert_path_span(path, selection->ids);
+	CommitSpan	span = path == NULL ? (CommitSpan) {-1} : revert_path_span(path, ids);
 	bool		is_valid = span.first >= 0 && span.first <= span.last;
 	SelectedCommits selected = {0};
 	CommitRange *range = palloc(sizeof *range);
 
-	*range = selection->ids;
+	*range = ids;
 	if (is_valid)
 		selected = select_span(selection, path, span);
 	if (!is_valid || selection->role == NULL)
@@ -421,61 +425,62 @@ selection_period(const CommitSelection *selection, const LakeRelation *relation)
 							time_selector(selection->until).time_us / 1000};
 }
 
-/* Returns the index of the newest commit, up to "last", that is not after a time, or -1. */
+/*
+ * Returns the index of the path's newest commit that main had at a time, or -1.  A commit with an
+ * earlier timestamp may still have been on another branch then, or incomplete.
+ */
 static int
-last_commit_at(const RevertPath *path, int last, TimestampTz time)
+last_published_at(const LakeRelation *relation, const RevertPath *path, TimestampTz time)
 {
-	int64		time_ms = time_selector(time).time_us / 1000;
+	LakeArena  *arena = lake_current_arena();
+	int64		current = inspect_resolve(relation, time_selector(time));
+	int			last = revert_path_find(path, current);
+	const SnapshotIndex *index;
+	const bool *is_on_main;
 
-	while (last >= 0 && path->commits[last].info.timestamp_ms > time_ms)
-		last--;
+	if (last >= 0 || current == -1 || path->count == 0 || current == path->commits[0].base_id)
+		return last;
+	index = view_index(arena, path->view);
+	is_on_main = snapshot_index_ancestors(arena, index, current);
+	for (last = path->count - 1; last >= 0; last--)
+	{
+		if (is_on_main[snapshot_index_find(index, path->commits[last].info.id) - index->snapshots])
+			break;
+	}
 	return last;
 }
 
 void
 selection_check_start(const CommitSelection *selection, const LakeRelation *relation,
-					  const RevertPath *path)
+					  const RevertPath *path, bool is_listing)
 {
 	int			first;
 	int64		kept;
+	bool		has_start;
 
 	if (!selection->is_by_time)
 		return;
-	first = last_commit_at(path, path->count - 1, selection->since) + 1;
+	first = last_published_at(relation, path, selection->since) + 1;
 	if (first > 0)
 		kept = path->commits[first - 1].info.id;
 	else if (path->count > 0)
 		kept = path->commits[0].base_id;
 	else
 		kept = -1;
-	if (inspect_resolve(relation, time_selector(selection->since)) != kept)
-		ereport(first == 0 && !path->starts_empty ? ERROR : WARNING,
+
+	/*
+	 * A rollback is no role's commit, so a selection by role does not ask to
+	 * undo it.
+	 */
+	has_start = first > 0 || path->starts_empty;
+	if (inspect_resolve(relation, time_selector(selection->since)) != kept &&
+		!(has_start && (is_listing || selection->role != NULL)))
+		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("a revert cannot undo all changes of table \"%s\" since that time",
 					   relation->name),
-				errdetail("The table has been replaced, rolled back or fast-forwarded."),
-				errhint("lake.set_current_snapshot() can return to that time, but discards all later commits."));
-}
-
-/*
- * Returns the index of the newest commit, up to "last", that main had at a time, or -1.  A commit
- * with an earlier timestamp may still have been on another branch then.
- */
-static int
-last_published_at(const LakeRelation *relation, const RevertPath *path, int last,
-				  TimestampTz time)
-{
-	LakeArena  *arena = lake_current_arena();
-	const SnapshotIndex *index = view_index(arena, path->view);
-	int64		current = inspect_resolve(relation, time_selector(time));
-	const bool *is_on_main = snapshot_index_ancestors(arena, index, current);
-
-	for (; last >= 0; last--)
-	{
-		if (is_on_main[snapshot_index_find(index, path->commits[last].info.id) - index->snapshots])
-			break;
-	}
-	return last;
+				errdetail("The table has been replaced, or rolled back to a still earlier version."),
+				errhint("To revert only the commits that followed, pass a later time as \"since\". lake.set_current_snapshot() can return to that time, but discards all later commits."));
 }
 
 /*
@@ -528,7 +533,7 @@ selection_for_revert(const CommitSelection *selection, const LakeRelation *relat
 	SelectedCommits selected;
 
 	if (!selection->is_by_time)
-		return select_by_id(selection, path);
+		return select_by_id(selection, whole_commits_to_revert(selection, relation, path), path);
 
 	/* The snapshot log covers no other branch. */
 	if (!strings_equal(relation->branch, "main"))
@@ -536,9 +541,8 @@ selection_for_revert(const CommitSelection *selection, const LakeRelation *relat
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("only the commits of branch \"main\" can be selected by time"),
 				errhint("Pass their snapshot ids."));
-	span.last = last_commit_at(path, path->count - 1, selection->until);
-	span.first = last_commit_at(path, span.last, selection->since) + 1;
-	span.last = last_published_at(relation, path, span.last, selection->until);
+	span.last = last_published_at(relation, path, selection->until);
+	span.first = last_published_at(relation, path, selection->since) + 1;
 	while (span.last >= span.first && !is_committed(relation, path->commits[span.last].info.id))
 		span.last--;
 	selected = select_span(selection, path, span);
@@ -548,19 +552,6 @@ selection_for_revert(const CommitSelection *selection, const LakeRelation *relat
 }
 
 /* ---- cherry-picks by time ---- */
-
-/* Marks a snapshot and those that it builds on, until it meets one that is marked already. */
-static void
-mark_line(const SnapshotIndex *index, int64_t id, bool *marks)
-{
-	const SnapshotInfo *info;
-
-	while ((info = snapshot_index_find(index, id)) != NULL && !marks[info - index->snapshots])
-	{
-		marks[info - index->snapshots] = true;
-		id = snapshot_builds_on(info);
-	}
-}
 
 /*
  * Raises an error if the selected times reach into a gap of the snapshot log, since the commits in
@@ -590,29 +581,58 @@ check_log(const CommitSelection *selection, const LakeRelation *relation,
 	}
 }
 
+/* Returns a time in milliseconds, moved before any rolled-back commit that it lies inside. */
+static int64
+time_between_commits(const LakeRelation *relation, const SnapshotIndex *index,
+					 const bool *is_rolled_back, TimestampTz time)
+{
+	int64		time_ms = time_selector(time).time_us / 1000;
+	const SnapshotInfo *newest = NULL;
+
+	for (size_t i = 0; i < index->count; i++)
+	{
+		const SnapshotInfo *info = &index->snapshots[i];
+
+		if (is_rolled_back[i] && info->timestamp_ms <= time_ms &&
+			(newest == NULL || info->timestamp_ms > newest->timestamp_ms))
+			newest = info;
+	}
+	return newest == NULL ? time_ms : whole_commits_time(relation, newest->id, time_ms);
+}
+
 /* Returns the SnapshotInfos in the range that were on main, and are not any more. */
 static List *
 list_rolled_back(const CommitSelection *selection, const LakeRelation *relation,
 				 const HistoryView *view, const SnapshotIndex *index)
 {
-	const LakeTable *table = relation->table;
-	bool	   *is_on_main = palloc0_array(bool, index->count + 1);
-	bool	   *was_on_main = palloc0_array(bool, index->count + 1);
 	size_t		count;
 	const SnapshotLogEntry *log = view_log(lake_current_arena(), view, &count);
+	const bool *is_rolled_back = rolled_back_find(lake_current_arena(), index, log, count,
+												  inspect_current_id(relation->table));
+	int64		since_ms = time_between_commits(relation, index, is_rolled_back, selection->since);
+	int64		until_ms = time_between_commits(relation, index, is_rolled_back, selection->until);
+	bool	   *had_at_since = palloc0_array(bool, index->count + 1);
+	bool	   *had_at_until = palloc0_array(bool, index->count + 1);
 	List	   *commits = NIL;
 
 	check_log(selection, relation, index, log, count);
-	mark_line(index, inspect_current_id(table), is_on_main);
+
+	/*
+	 * A commit counts from when main first had it, which can be long after it
+	 * was made.
+	 */
 	for (size_t i = 0; i < count; i++)
-		mark_line(index, log[i].snapshot_id, was_on_main);
+	{
+		if (log[i].timestamp_ms <= since_ms)
+			snapshot_index_mark_line(index, log[i].snapshot_id, had_at_since);
+		if (log[i].timestamp_ms <= until_ms)
+			snapshot_index_mark_line(index, log[i].snapshot_id, had_at_until);
+	}
 	for (size_t i = 0; i < index->count; i++)
 	{
 		const SnapshotInfo *info = &index->snapshots[i];
 
-		if (was_on_main[i] && !is_on_main[i] && !is_maintenance(info) &&
-			info->timestamp_ms > time_selector(selection->since).time_us / 1000 &&
-			info->timestamp_ms <= time_selector(selection->until).time_us / 1000)
+		if (is_rolled_back[i] && !is_maintenance(info) && had_at_until[i] && !had_at_since[i])
 			commits = lappend(commits, unconstify(SnapshotInfo *, info));
 	}
 	return commits;
@@ -633,9 +653,9 @@ find_tip(const LakeRelation *relation, const SnapshotIndex *index, List *commits
 	{
 		if (!is_seen[info - index->snapshots])
 			tip = info->id;
-		mark_line(index, info->id, is_seen);
+		snapshot_index_mark_line(index, info->id, is_seen);
 	}
-	mark_line(index, tip, is_on_line);
+	snapshot_index_mark_line(index, tip, is_on_line);
 	foreach_ptr(const SnapshotInfo, info, commits)
 	{
 		if (!is_on_line[info - index->snapshots])
@@ -665,8 +685,12 @@ selection_for_pick(const CommitSelection *selection, const LakeRelation *relatio
 	 */
 	privilege_check_comparison(relation);
 	if (!selection->is_by_time)
-		return select_by_id(selection, selection->role == NULL ? NULL :
-							restore_read_path(relation, selection->ids.last_id, period));
+	{
+		CommitRange ids = whole_commits_to_pick(selection, relation);
+
+		return select_by_id(selection, ids, selection->role == NULL ? NULL :
+							restore_read_path(relation, ids.last_id, period));
+	}
 
 	/*
 	 * Raise an error if the history does not go back that far.  Commits that

@@ -14,6 +14,7 @@ typedef struct CommitSelection
 {
 	bool		is_by_time;
 	CommitRange ids;			/* inclusive */
+	bool		names_both_ends;	/* see whole_commits.h */
 	TimestampTz since;			/* exclusive */
 	TimestampTz until;			/* inclusive; may be infinite */
 	const char *role;			/* in UTF-8, or NULL for any */
@@ -61,11 +62,11 @@ extern CommitRanges selection_reverted_before(const RevertPath *path, const Path
 extern bool selection_cancels_out(const RevertPath *path, CommitSpan span);
 
 /*
- * Raises 42704 or 55000 if the path does not go back to "since", and warns if the table has also
- * changed in ways that are not commits.
+ * Raises 42704 or 55000 if the path does not go back to "since".  Also raises 55000 if main has
+ * rolled back the version of that time, unless the conflicts are only to be listed.
  */
 extern void selection_check_start(const CommitSelection *selection, const LakeRelation *relation,
-								  const RevertPath *path);
+								  const RevertPath *path, bool is_listing);
 
 /*
  * Selects the commits for a cherry-pick, where times select commits that have been rolled back.

@@ -35,6 +35,7 @@
 #include "pg/history/merge/row_origin.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "table/lineage/commit_bounds.h"
 #include "table/lineage/copied_rows.h"
 #include "table/lineage/lineage.h"
 
@@ -212,6 +213,28 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 	return replacing->count == change->additions->count;
 }
 
+/* Might the commit of the snapshot at an index add rows in its other snapshots, as a reload does? */
+static bool
+may_add_rows_nearby(CommitFinder *finder, const RevertPath *path, int index)
+{
+	const PathCommit *commits = path->commits;
+
+	for (int step = -1; step <= 1 && !snapshot_is_own(&commits[index].info); step += 2)
+	{
+		for (int i = index + step; i >= 0 && i < path->count; i += step)
+		{
+			int			child = Max(i, i - step);
+
+			if (commit_bond(finder, commits[child - 1].info.id,
+							commits[child].info.id) == BOND_NONE)
+				break;
+			if (!snapshot_has_operation(&commits[i].info, "delete"))
+				return true;
+		}
+	}
+	return false;
+}
+
 /*
  * Can RESOLVE_OVERWRITE restore the old rows without a key?  The versions that later commits have
  * written cannot be found and removed, so those commits must only have deleted rows.
@@ -219,9 +242,15 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 static bool
 may_overwrite(const Reverter *reverter, const RowOrigins *origins)
 {
+	const LakeRelation *relation = reverter->change->relation;
+	CommitFinder finder = commit_finder(lake_current_arena(), relation->table, relation->store);
+
+	/* There can be many blockers. */
+	finder.is_quick = true;
 	foreach_int(i, reverter->result.blockers)
 	{
-		if (has_lost_rows(origins, i) && origins->may_have_updated[i])
+		if (has_lost_rows(origins, i) &&
+			(origins->may_have_updated[i] || may_add_rows_nearby(&finder, reverter->path, i)))
 			return false;
 	}
 	return true;
@@ -288,7 +317,8 @@ record_lost_rows(Reverter *reverter, const RowOrigins *origins)
 		if (!has_lost_rows(origins, i))
 			continue;
 		row_set_add(result->conflicts.base, origins->lost[i]);
-		if (reverter->action == RESOLVE_SKIP && origins->may_have_copied[i])
+		if ((reverter->action == RESOLVE_SKIP || reverter->action == RESOLVE_ERROR) &&
+			origins->may_have_copied[i])
 			result->may_skip_copies = true;
 	}
 }

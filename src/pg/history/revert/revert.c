@@ -17,6 +17,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_ids.h"
+#include "pg/history/common/whole_commits.h"
 #include "pg/history/merge/revert_rows.h"
 #include "pg/history/revert/revert.h"
 #include "pg/history/revert/revert_cascade.h"
@@ -45,7 +46,7 @@ whole_range(const RevertRequest *request)
 	return (CommitRange) {runs.items[0].first_id, runs.items[runs.count - 1].last_id};
 }
 
-/* Is exactly one commit selected? */
+/* Is exactly one snapshot selected? */
 static bool
 is_single(const RevertRequest *request)
 {
@@ -131,55 +132,6 @@ check_history(const RevertRequest *request)
 								  request->relation->table->schema->identifier_count > 0);
 	if (obstacle.detail != NULL)
 		throw_cannot_revert(request, obstacle.detail, obstacle.hint);
-}
-
-/* Was this commit of the path made in the same transaction as its parent? */
-static bool
-continues_parent(const LakeTable *table, const RevertPath *path, int index)
-{
-	const HistoryOps *history = table->format->history;
-	LakeArena  *scratch;
-	bool		result;
-
-	CHECK_FOR_INTERRUPTS();
-	if (history->committed_together == NULL || index == 0 || index == path->count)
-		return false;
-	scratch = lake_arena_create(lake_current_arena(), "lake history");
-	result = history->committed_together(scratch, table, &path->commits[index - 1].info,
-										 &path->commits[index].info);
-	lake_arena_destroy(scratch);
-	return result;
-}
-
-/*
- * Warns if the range begins or ends in the middle of a transaction.  Another engine can commit an
- * overwrite as two snapshots, and reverting half of it would lose or duplicate its rows.
- */
-static void
-warn_if_partial(const LakeRelation *relation, const RevertPath *path)
-{
-	CommitSpan	whole = path->range;
-	List	   *others = NIL;
-	Datum		name;
-
-	while (continues_parent(relation->table, path, whole.first))
-		others = lcons_int(--whole.first, others);
-	while (continues_parent(relation->table, path, whole.last + 1))
-		others = lappend_int(others, ++whole.last);
-	if (others == NIL)
-		return;
-	name = DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid));
-	ereport(WARNING,
-			errmsg("reverting only part of a transaction on lake table \"%s\"",
-				   change_table_name(relation)),
-			errdetail_plural("Snapshot %s was committed in the same transaction.",
-							 "Snapshots %s were committed in the same transaction.",
-							 list_length(others), list_commits(path, others)),
-			errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) "
-					"instead.",
-					quote_literal_cstr(DatumGetCString(name)),
-					(long long) path->commits[whole.first].info.id,
-					(long long) path->commits[whole.last].info.id));
 }
 
 /* Returns a snapshot, or NULL if it has expired or the id is -1. */
@@ -378,8 +330,11 @@ throw_conflict(const RevertRequest *request, const RevertedRows *rows, ConflictA
 						   list_commits(request->path, rows->blockers));
 	if (rows->may_skip_copies)
 		throw_changed_rows(request,
-						   psprintf("%s They cannot be skipped, because a later commit may only "
-									"have copied some of them.", changed),
+						   psprintf(action == RESOLVE_SKIP ?
+									"%s They cannot be skipped, because a later commit may only "
+									"have copied some of them." :
+									"%s A later commit may only have copied some of them.",
+									changed),
 						   "Use on_conflict => 'match' to remove the rows that are still equal, "
 						   "even if that commit has written them again.");
 	if (rows->may_duplicate)
@@ -486,7 +441,10 @@ hash_overwritten(const RevertRequest *request, const PathCommit *revert, int ind
 
 	if (runs.count > 0)
 	{
-		CommitSelection all = {.ids = {runs.items[0].first_id, runs.items[runs.count - 1].last_id}};
+		CommitSelection all = {
+			.ids = {runs.items[0].first_id, runs.items[runs.count - 1].last_id},
+			.names_both_ends = true
+		};
 		RevertRequest trial;
 
 		earlier.snapshot = find_snapshot(&earlier, commits[index].info.id);
@@ -515,7 +473,7 @@ hash_overwritten(const RevertRequest *request, const PathCommit *revert, int ind
  * has passed over the first, any change that its revert could not undo would also come back.
  */
 static void
-check_order(const RevertRequest *request, const RevertedRows *rows)
+check_order(const RevertRequest *request, const RevertedRows *rows, ConflictAction action)
 {
 	const RevertPath *path = request->path;
 	const RowChange *change = rows->change;
@@ -536,12 +494,11 @@ check_order(const RevertRequest *request, const RevertedRows *rows)
 			continue;
 		if (!is_strict && !(may_delete && is_in_effect))
 			continue;
-		if (commit->reverted[0].first <= 0 && !path->starts_empty)
-			ereport(WARNING,
-					errmsg("snapshot %lld has reverted an earlier commit that can no longer be examined",
-						   (long long) commit->info.id),
-					errdetail("If that commit deleted rows that the selected ones loaded again, they are now missing."),
-					errhint("To undo this revert, revert the snapshot that it creates."));
+		if (commit->reverted[0].first <= 0 && !path->starts_empty && action != RESOLVE_OVERWRITE)
+			throw_cannot_revert(request,
+								psprintf("Snapshot %lld has reverted an earlier commit that can no longer be examined, and may have relied on the same rows.",
+										 (long long) commit->info.id),
+								"If the rows are to be deleted in any case, use on_conflict => 'overwrite'.");
 		hash = hash_overwritten(request, commit, newest, is_strict);
 		if (hash != 0 &&
 			hash != hash_overwritten(request, commit, path->range.first - 1, is_strict))
@@ -577,8 +534,8 @@ static int64
 commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inexact)
 {
 	const LakeRelation *relation = request->relation;
-	PendingTable *table = pending_begin(relation, rows->change->merged.combined > 0 ?
-										PENDING_UPDATE : PENDING_DELETE);
+	PendingTable *table = rows->change->merged.combined > 0 ?
+		pending_begin(relation, PENDING_UPDATE) : pending_begin_removal(relation);
 	ChangeIntent intent = {.reverted = request->selected.runs, .is_inexact_revert = is_inexact};
 	CommitAttempt attempt;
 
@@ -599,14 +556,11 @@ commit_rows(const RevertRequest *request, const RevertedRows *rows, bool is_inex
 
 /* Returns the outcome's detail, with the numbers of reverted commits and of matched rows. */
 static const char *
-describe_revert(const RevertPath *path, int64 matched)
+describe_revert(const RevertRequest *request, int64 matched)
 {
-	int			count = 0;
+	int			count = whole_commits_count(request->relation, request->path);
 	const char *text;
 
-	for (int i = path->range.first; i <= path->range.last; i++)
-		count += path->commits[i].is_selected &&
-			!snapshot_has_operation(&path->commits[i].info, "replace");
 	text = psprintf("Reverted %d %s.", count, count == 1 ? "commit" : "commits");
 	return matched == 0 ? text : psprintf("%s Rows matched: " INT64_FORMAT ".", text, matched);
 }
@@ -626,12 +580,11 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");
 
 	/* Reject a read-only table before reading it. */
-	(void) pending_begin(request->relation, PENDING_DELETE);
+	(void) pending_begin_removal(request->relation);
 	context = AllocSetContextCreate(CurrentMemoryContext, "lake revert", ALLOCSET_DEFAULT_SIZES);
 	caller = MemoryContextSwitchTo(context);
 	rows = choose_rows(request, action);
-	check_order(request, &rows);
-	warn_if_partial(request->relation, request->path);
+	check_order(request, &rows, action);
 	outcome.conflicts = rows.conflicts.count;
 	outcome_count_rows(&outcome, rows.change);
 	check_rows(request, &rows, action);
@@ -646,7 +599,7 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	outcome.detail = outcome.added + outcome.removed == 0 ? "No row was changed." :
-		describe_revert(request->path, rows.matched);
+		describe_revert(request, rows.matched);
 	return outcome;
 }
 
@@ -659,7 +612,7 @@ revert_find_conflicts(const LakeRelation *relation, CommitSelection selection)
 		&request.path->commits[linitial_int(repairs)];
 	bool		is_exact = !selection.is_by_time && selection.role == NULL;
 
-	selection_check_start(&selection, request.relation, request.path);
+	selection_check_start(&selection, request.relation, request.path, true);
 	if (revert != NULL && revert->reverted_count > 0 &&
 		(is_exact || request.selected.runs.count == 0))
 	{
@@ -677,6 +630,17 @@ revert_find_conflicts(const LakeRelation *relation, CommitSelection selection)
 
 /* ---- the SQL function ---- */
 
+/* Do the selected snapshots form a single commit? */
+static bool
+is_one_commit(const RevertRequest *request)
+{
+	CommitFinder finder = whole_commits_finder(request->relation);
+	CommitRange range = whole_range(request);
+
+	return is_single(request) ||
+		commit_bounds(&finder, range.last_id, BOND_PROVEN).first->id == range.first_id;
+}
+
 /* Reverts the selected snapshot's transaction in all lake tables, and returns a row for each. */
 static void
 revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, ConflictAction action)
@@ -684,7 +648,7 @@ revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, Confli
 	List	   *steps;
 	List	   *relations = NIL;
 
-	if (!is_single(request))
+	if (!is_one_commit(request))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot use \"cascade\" with a range of snapshots"),
@@ -695,7 +659,10 @@ revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, Confli
 	row_lock_tables(relations);
 	foreach_ptr(const CascadeStep, step, steps)
 	{
-		const CommitSelection selection = {.ids = {step->first_id, step->last_id}};
+		const CommitSelection selection = {
+			.ids = {step->first_id, step->last_id},
+			.names_both_ends = true
+		};
 		RevertRequest part = revert_select(change_open_checked_branch(step->relation->relid),
 										   selection);
 		TableOutcome outcome = revert_apply(&part, action);
@@ -736,7 +703,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 		relation = change_open_checked_branch(relation->relid);
 	}
 	request = revert_select(relation, selection);
-	selection_check_start(&selection, request.relation, request.path);
+	selection_check_start(&selection, request.relation, request.path, false);
 	if (cascades && request.selected.runs.count > 0)
 	{
 		revert_transaction(fcinfo, &request, action);

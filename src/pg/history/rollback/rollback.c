@@ -17,6 +17,7 @@
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
 #include "pg/history/common/restored_ids.h"
+#include "pg/history/common/whole_commits.h"
 #include "pg/history/rollback/restore_definition.h"
 #include "pg/history/rollback/rollback.h"
 #include "pg/history/rollback/rollback_warnings.h"
@@ -26,6 +27,7 @@
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
+#include "table/lineage/rolled_back.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_timestamp);
@@ -144,6 +146,7 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 	LakeRelation *relation = open_table(fcinfo, "lake.rollback_to_snapshot()");
 	int64		snapshot_id = inspect_rollback_target(fcinfo, relation);
 	int64		head = inspect_current_id(relation->table);
+	LakeSelector selector;
 
 	if (snapshot_id != -1 && !is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
@@ -152,6 +155,10 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 					   change_table_name(relation), snapshot_id),
 				errdetail("The current snapshot is " INT64_FORMAT ".", head),
 				errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot."));
+
+	/* A time has been resolved to a version that main really had. */
+	if (version_from_arguments(fcinfo, NULL, &selector) && selector.kind != LAKE_SELECT_TIME)
+		snapshot_id = whole_commits_rollback_target(relation, snapshot_id);
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
@@ -215,7 +222,7 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 				errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
 					   change_table_name(relation), timestamptz_to_str(time)),
 				errhint("Use lake.ancestors_of() to list the ancestors."));
-	return move_main(fcinfo, relation, snapshot_id);
+	return move_main(fcinfo, relation, whole_commits_rollback_target(relation, snapshot_id));
 }
 
 /* lake.set_current_snapshot(): points main at any snapshot. */
@@ -266,6 +273,23 @@ check_unseen_fields(const LakeRelation *relation, const char *branch, LineageSte
 				errhint("Use lake.merge_branch() or lake.cherrypick_snapshot(), which keep them."));
 }
 
+/* Refuses to fast-forward main over commits that it has rolled back. */
+static void
+check_rolled_back(const LakeRelation *relation, const char *to, LineageStep run)
+{
+	int64		id = rolled_back_between(lake_current_arena(), relation->table, relation->store,
+										 run.before_id, run.after_id);
+
+	if (id != -1)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot fast-forward branch \"main\" of lake table \"%s\" over commits that it has rolled back",
+					   change_table_name(relation)),
+				errdetail("The newest of them is snapshot " INT64_FORMAT ".", id),
+				errhint("Use lake.cherrypick_snapshot() to publish only the later commits, or lake.set_current_snapshot() with ref => %s to bring back all of them.",
+						quote_literal_cstr(name_from_lake(to))));
+}
+
 /* lake.fast_forward(): advances a branch to the snapshot of another ref. */
 Datum
 lakefdw_fast_forward(PG_FUNCTION_ARGS)
@@ -294,6 +318,8 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 					   change.snapshot_id);
 	if (change.seen_id != -1)
 		check_unseen_fields(relation, branch, (LineageStep) {change.seen_id, change.snapshot_id});
+	if (strcmp(branch, "main") == 0)
+		check_rolled_back(relation, to, (LineageStep) {change.seen_id, change.snapshot_id});
 	values[2] = Int64GetDatum(restore_change_add(relation, &change));
 	values[0] = inspect_text(branch);
 	values[1] = Int64GetDatum(change.seen_id);
