@@ -157,6 +157,20 @@ def with_pyiceberg():
                            (overwrite.snapshot_id, "1a 2b 10u 11u"), (overwrite.parent_snapshot_id, "1a 2b 10u 11u")):
         check_equal("a pick from a branch", attempt("picked", f"cherrypick_snapshot('picked', {snapshot})"), rows)
 
+    # A tag adds a version between the two halves.
+    table = create("tagged")
+    with table.transaction() as transaction:
+        transaction.delete("id >= 10")
+        db.execute("SELECT lake.create_tag('tagged', 'meanwhile')")
+        transaction.append(data("10u"))
+    expect("tagged", 3, 3, "error", "1a 2b 10x 11y")
+
+    # Expiration leaves only the second half.
+    db.execute("SELECT lake.drop_tag('tagged', 'meanwhile')")
+    db.execute("SELECT lake.expire_snapshots('tagged', clock_timestamp(), 1)")
+    (ids,) = re.findall(r"pass (.*)\.", attempt("tagged", "revert_snapshot('tagged', ref => 'main')"))
+    check_equal("the remaining half", attempt("tagged", f"revert_snapshot('tagged', {ids})"), "1a 2b")
+
     check_aged(create("aged"))
 
 

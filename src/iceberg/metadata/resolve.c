@@ -20,6 +20,7 @@
 #include "iceberg/metadata/empty_period.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
+#include "iceberg/metadata/snapshot_bond.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/lineage/commit_bounds.h"
 #include "table/lineage/lineage.h"
@@ -349,6 +350,21 @@ resolve_in_log(LakeArena *arena, const LakeTable *table, ObjectStore *store, int
 	return fixed_version(table, snapshot);
 }
 
+/*
+ * Might a snapshot have entered the log in the middle of a commit?  Only PyIceberg logs those.  If
+ * main was moved to the snapshot later, it has really had that version.
+ */
+static bool
+may_be_incomplete(const LakeSnapshot *snapshot, int64_t since_ms)
+{
+	SnapshotInfo info = {
+		.id = snapshot->id,
+		.manifest_list = ((const IcebergSnapshot *) snapshot)->manifest_list
+	};
+
+	return snapshot->timestamp_ms == since_ms && snapshot_pyiceberg_uuid(&info) != NULL;
+}
+
 static LakeVersion
 resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t time_us)
 {
@@ -359,11 +375,7 @@ resolve_time(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64
 	CommitFinder finder;
 	CommitBounds bounds;
 
-	/*
-	 * If main was moved to the snapshot later, it has really had that
-	 * version.
-	 */
-	if (version.snapshot == NULL || version.snapshot->timestamp_ms != since_ms)
+	if (version.snapshot == NULL || !may_be_incomplete(version.snapshot, since_ms))
 		return version;
 	finder = commit_finder(lake_arena_create(arena, "lake commits"), table, store);
 	if (commit_spans_time(&finder, version.snapshot->id, time_ms, &bounds) &&

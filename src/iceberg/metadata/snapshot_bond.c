@@ -254,8 +254,9 @@ static const LakeTable *
 find_covering_version(BondEvidence *evidence, const SnapshotInfo *info)
 {
 	const LakeTable *version = evidence->finder.table;
-	bool		keeps_files = !strings_equal(
-											 properties_get_if_valid(version, "write.metadata.delete-after-commit.enabled"), "true");
+	const char *deletes = properties_get_if_valid(version,
+												  "write.metadata.delete-after-commit.enabled");
+	bool		keeps_files = !strings_equal(deletes, "true");
 
 	for (int64_t remaining = MAX_OLDER_LOGS; version != NULL; remaining--)
 	{

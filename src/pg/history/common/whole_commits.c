@@ -43,6 +43,30 @@ settle_range(const CommitSelection *selection, const LakeRelation *relation, Com
 					(long long) proven.first_id, (long long) proven.last_id));
 }
 
+/*
+ * Refuses a range that begins with an append whose parent has expired, if the engine may have
+ * committed the two as an overwrite.  Those that use Iceberg's Java library do not.
+ */
+static void
+check_expired_start(const CommitSelection *selection, const LakeRelation *relation,
+					const RevertPath *path, CommitRange range)
+{
+	const SnapshotInfo *oldest = &path->commits[0].info;
+
+	if (selection->names_both_ends || relation->table->format->history->find_bond == NULL ||
+		oldest->id != range.first_id || path->starts_empty || snapshot_is_own(oldest) ||
+		!snapshot_has_operation(oldest, "append") ||
+		snapshot_summary_value(oldest, "iceberg-version") != NULL)
+		return;
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot tell whether snapshot %lld of lake table \"%s\" is a whole commit",
+				   (long long) range.first_id, change_table_name(relation)),
+			errdetail("Its parent has expired. If both were one overwrite, the rows that it replaced are unknown."),
+			errhint("To select only the rows that it added, pass %lld, through => %lld.",
+					(long long) range.first_id, (long long) range.last_id));
+}
+
 /* Does the snapshot at an index of the path continue the commit of the one before it? */
 static SnapshotBond
 bond_at(CommitFinder *finder, const RevertPath *path, int index)
@@ -69,12 +93,15 @@ whole_commits_to_revert(const CommitSelection *selection, const LakeRelation *re
 {
 	CommitFinder finder = whole_commits_finder(relation);
 	CommitSpan	span = revert_path_span(path, selection->ids);
+	CommitRange range;
 
 	/* The revert itself reports an invalid range. */
 	if (span.first < 0 || span.first > span.last)
 		return selection->ids;
-	return settle_range(selection, relation, extend_span(&finder, path, span, BOND_PROVEN),
-						extend_span(&finder, path, span, BOND_POSSIBLE));
+	range = settle_range(selection, relation, extend_span(&finder, path, span, BOND_PROVEN),
+						 extend_span(&finder, path, span, BOND_POSSIBLE));
+	check_expired_start(selection, relation, path, range);
+	return range;
 }
 
 /* Extends a range over the bonds of at least some strength, but not into the ancestors of main. */
@@ -95,11 +122,19 @@ CommitRange
 whole_commits_to_pick(const CommitSelection *selection, const LakeRelation *relation)
 {
 	CommitFinder finder = whole_commits_finder(relation);
+	CommitRange range;
+	const LakeSnapshot *first;
 
 	if (relation->table->format->history->find_bond == NULL)
 		return selection->ids;
-	return settle_range(selection, relation, extend_range(&finder, selection->ids, BOND_PROVEN),
-						extend_range(&finder, selection->ids, BOND_POSSIBLE));
+	range = settle_range(selection, relation, extend_range(&finder, selection->ids, BOND_PROVEN),
+						 extend_range(&finder, selection->ids, BOND_POSSIBLE));
+	first = table_find_snapshot(finder.arena, finder.table, finder.store, range.first_id);
+	if (table_find_snapshot(finder.arena, finder.table, finder.store, first->parent_id) == NULL)
+		check_expired_start(selection, relation,
+							restore_read_path(relation, first->id,
+											  relation_period(relation, first->id, -1)), range);
+	return range;
 }
 
 int
