@@ -12,6 +12,8 @@
  *
  * Iceberg spec, "Sequence Number Inheritance" and "First Row ID Inheritance".
  */
+#include <string.h>
+
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "iceberg/commit/manifest_filter.h"
@@ -23,7 +25,9 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/table_update.h"
 #include "io/file_window.h"
+#include "io/location.h"
 #include "runtime/assertion.h"
+#include "table/file_name.h"
 
 /* A rewrite is not recommended unless it combines this many manifests. */
 #define MIN_SURPLUS_MANIFESTS 32
@@ -99,15 +103,20 @@ read_groups(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 }
 
 /*
- * Does a manifest with a sequence number below "before" list removed files?  Their entries, and
- * the manifest's summary, still have the partition values.
+ * Does a manifest with a sequence number below "before" have values of removed files?  Their
+ * entries, and the manifest's summary, still have the partition values.  In another engine's
+ * manifest, the entries also have the bounds of the columns.
  */
 static bool
 lists_removed_partitions(const ManifestGroup *group, int64_t before)
 {
-	for (size_t i = 0; group->spec != NULL && group->spec->field_count > 0 && i < group->count; i++)
+	for (size_t i = 0; group->spec != NULL && i < group->count; i++)
 	{
-		if (group->manifests[i].deleted_files > 0 && group->manifests[i].sequence_number < before)
+		const ManifestFile *manifest = &group->manifests[i];
+		bool		is_ours = strstr(location_name(manifest->path), LAKE_FILE_PREFIX) != NULL;
+
+		if (manifest->deleted_files > 0 && manifest->sequence_number < before &&
+			(group->spec->field_count > 0 || !is_ours))
 			return true;
 	}
 	return false;
