@@ -38,8 +38,9 @@ ALTER TABLE t OPTIONS (partition_by 'bucket(2, key)', sort_by 'n');
 UPDATE t SET b = 'source' WHERE key = -2;
 SELECT * FROM lake.conflicts(NULL::c);
 SELECT lake.merge_table('c', 'skip');
+SELECT lake.merge_table('c', 'skip', force => true);
 DROP VIEW obstacle;
-SELECT * FROM lake.merge_table('c', 'skip') \gset
+SELECT * FROM lake.merge_table('c', 'skip', force => true) \gset
 SELECT to_jsonb(t) FROM t ORDER BY key;
 SELECT to_jsonb(c) FROM c EXCEPT SELECT to_jsonb(t) FROM t;
 TABLE v ORDER BY 1;

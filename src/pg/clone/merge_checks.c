@@ -142,27 +142,6 @@ check_source_columns(const TableMerge *merge, const Definition *source)
 	}
 }
 
-/*
- * Warns of each cloned column that the source has dropped.  The source may have copied it to
- * another column first, which the clone's changes do not reach.
- */
-static void
-warn_of_dropped_columns(const TableMerge *merge)
-{
-	const RowMerge *rows = &merge->rows;
-
-	foreach_ptr(const DefinedColumn, column, merge->clone->columns)
-	{
-		if (column->field != NULL &&
-			lake_schema_find_id(rows->cloned_schema, column->field->id) != NULL &&
-			lake_schema_find_id(rows->source->table->schema, column->field->id) == NULL)
-			ereport(WARNING,
-					errmsg("changes to column \"%s\" of clone \"%s\" are not merged", column->name,
-						   rows->clone->name),
-					errdetail("The source has dropped that column."));
-	}
-}
-
 List *
 merge_check_definitions(const TableMerge *merge, const Definition *source)
 {
@@ -182,10 +161,7 @@ merge_check_definitions(const TableMerge *merge, const Definition *source)
 	if (merge->target.kind == TARGET_CLONED)
 		merge_rows_check_fields(&merge->rows);
 	if (base != NULL && merge_rows_changed(clone, merge->rows.base_id))
-	{
 		check_source_columns(merge, source);
-		warn_of_dropped_columns(merge);
-	}
 	foreach_ptr(const DefinedColumn, column, added)
 		check_added_column(merge, column);
 	if (added != NIL)

@@ -30,6 +30,7 @@
 #include "pg/catalog/upload_batch.h"
 #include "pg/cleanup/holds.h"
 #include "pg/clone/clone_table.h"
+#include "pg/clone/dropped_columns.h"
 #include "pg/clone/id_ranges.h"
 #include "pg/clone/merge_checks.h"
 #include "pg/clone/merge_table.h"
@@ -300,6 +301,7 @@ change_source(TableMerge *merge, const Definition *source)
 
 	/* Invariant 4 of the README: neither code nor rows pass to another role. */
 	Assert(source->owner == merge->clone->owner);
+	merge_check_dropped_columns(merge);
 	merge->advances = id_ranges_plan(rows, merge->clone, source, !is_clone,
 									 GetMemoryChunkContext(merge));
 	foreach_ptr(const DefinedColumn, column, added)
