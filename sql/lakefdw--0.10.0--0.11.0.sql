@@ -7,3 +7,76 @@
 -- Names are never looked up in the extension's schema, which may have existed
 -- before.  Always write "lake." in this script.
 SET LOCAL search_path = pg_catalog, pg_temp;
+
+--
+-- Copies and restores
+--
+
+-- Where the servers and foreign tables of a dump led.  Until the claim, the tables there are
+-- read-only, except for those that this database has created.
+CREATE TABLE lake_private.restored_places (
+  server name NOT NULL,
+  relid oid NOT NULL,
+  place text NOT NULL
+);
+COMMENT ON TABLE lake_private.restored_places IS
+  'internal: the catalogs and directories that a dump has named since the last claim';
+CREATE INDEX restored_places_name ON lake_private.restored_places (server, relid);
+
+CREATE TABLE lake_private.created_tables (table_uuid text COLLATE "C" NOT NULL);
+COMMENT ON TABLE lake_private.created_tables IS
+  'internal: the lake tables that a restored database has created before its claim';
+CREATE INDEX created_tables_uuid ON lake_private.created_tables (table_uuid);
+
+-- These tables were restored, and not claimed.  Where they led then is unknown, so any place counts.
+INSERT INTO lake_private.restored_places
+  SELECT s.srvname, f.ftrelid, ''
+  FROM lake_private.maintenance_schedule m
+    JOIN pg_catalog.pg_foreign_table f ON f.ftrelid = m.relid
+    JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+  WHERE m.poll_at = 'infinity' AND
+    (EXISTS (SELECT FROM pg_options_to_table(f.ftoptions) WHERE option_name = 'location') OR
+     EXISTS (SELECT FROM pg_options_to_table(s.srvoptions)
+             WHERE option_name = 'catalog' AND option_value <> 'hosted'));
+
+-- Protect the new tables like the other private ones, and undo any default privileges.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+  grantee pg_catalog.text;
+BEGIN
+  FOREACH rel IN ARRAY '{lake_private.restored_places,lake_private.created_tables}'::regclass[]
+  LOOP
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
+      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON %s
+      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_discard_row()', rel);
+    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
+      ENABLE REPLICA TRIGGER discard_row', rel);
+    FOR grantee IN
+      SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+      FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
+      WHERE c.oid = rel AND a.grantee <> c.relowner
+    LOOP
+      EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
+    END LOOP;
+  END LOOP;
+END
+$$;
+
+CREATE FUNCTION lake.recover_table(rel regclass, OUT snapshot_id bigint,
+    OUT committed_at timestamptz)
+  AS 'MODULE_PATHNAME', 'lakefdw_recover_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.recover_table(regclass) IS
+  'moves a restored table whose version is gone to the oldest later one that survives';
+
+CREATE FUNCTION lake.lakefdw_refuse_view_write() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_refuse_view_write() IS
+  'internal: keeps a cloned view from changing a relation that is not a clone';
+GRANT EXECUTE ON FUNCTION lake.lakefdw_refuse_view_write() TO PUBLIC;
+
+-- With these, a deletion run reads only the rows that are due.
+CREATE INDEX deletion_queue_time ON lake_private.queued_deletions (is_redundant, queued_at);
+CREATE INDEX deletion_queue_path ON lake_private.queued_deletions USING hash (path COLLATE "C");

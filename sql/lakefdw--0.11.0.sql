@@ -963,6 +963,13 @@ COMMENT ON FUNCTION lake.claim_catalog() IS
   'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
 SELECT lake.claim_catalog();
 
+CREATE FUNCTION lake.recover_table(rel regclass, OUT snapshot_id bigint,
+    OUT committed_at timestamptz)
+  AS 'MODULE_PATHNAME', 'lakefdw_recover_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.recover_table(regclass) IS
+  'moves a restored table whose version is gone to the oldest later one that survives';
+
 CREATE FUNCTION lake.release_catalog() RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_release_catalog'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -983,6 +990,22 @@ COMMENT ON TABLE lake_private.table_placeholders IS
   'internal: empty tables of the hosted catalog that have no files yet';
 CREATE INDEX table_placeholders_name
   ON lake_private.table_placeholders (catalog_name, table_namespace, table_name);
+
+-- Where the servers and foreign tables of a dump led.  Until the claim, the tables there are
+-- read-only, except for those that this database has created.
+CREATE TABLE lake_private.restored_places (
+  server name NOT NULL,
+  relid oid NOT NULL,
+  place text NOT NULL
+);
+COMMENT ON TABLE lake_private.restored_places IS
+  'internal: the catalogs and directories that a dump has named since the last claim';
+CREATE INDEX restored_places_name ON lake_private.restored_places (server, relid);
+
+CREATE TABLE lake_private.created_tables (table_uuid text COLLATE "C" NOT NULL);
+COMMENT ON TABLE lake_private.created_tables IS
+  'internal: the lake tables that a restored database has created before its claim';
+CREATE INDEX created_tables_uuid ON lake_private.created_tables (table_uuid);
 
 -- Cleanup deletes files only in the directories that are recorded here.  The rows
 -- hold names instead of OIDs, so that they can be restored in any order.
@@ -1052,6 +1075,9 @@ CREATE INDEX deletion_queue_metadata
   ON lake_private.queued_deletions (table_uuid COLLATE "C", is_redundant, queued_at);
 -- Finds the purged tables, which another engine might register again.
 CREATE INDEX deletion_queue_written ON lake_private.queued_deletions (written_at);
+-- With these, a deletion run reads only the rows that are due.
+CREATE INDEX deletion_queue_time ON lake_private.queued_deletions (is_redundant, queued_at);
+CREATE INDEX deletion_queue_path ON lake_private.queued_deletions USING hash (path COLLATE "C");
 
 CREATE VIEW lake.deletion_queue AS TABLE lake_private.queued_deletions;
 COMMENT ON VIEW lake.deletion_queue IS
@@ -1264,6 +1290,12 @@ CREATE FUNCTION lake.clone_table(rel regclass, name text,
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.clone_table(regclass, text, bigint, timestamptz, text) IS
   'creates a table that shares the files of a lake table';
+
+CREATE FUNCTION lake.lakefdw_refuse_view_write() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_refuse_view_write() IS
+  'internal: keeps a cloned view from changing a relation that is not a clone';
+GRANT EXECUTE ON FUNCTION lake.lakefdw_refuse_view_write() TO PUBLIC;
 
 CREATE FUNCTION lake.clone_schema(schema regnamespace, name text, as_of timestamptz = NULL)
   RETURNS TABLE (table_name text, action text, detail text)

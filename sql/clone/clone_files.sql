@@ -112,7 +112,7 @@ COMMIT;
 SELECT lake.undrop_table('s');
 SELECT count(*) FROM lake.refs('s') WHERE name LIKE 'lakefdw-clone-%';
 
--- The clone of a mirror has the column types of the last refresh.
+-- The clone of a mirror has the column types that the mirror shows.
 CREATE TABLE retyped (n int PRIMARY KEY, a int, b text, c interval);
 INSERT INTO retyped VALUES (1, 10, 'x', '1 day');
 SELECT FROM lake.mirror('retyped');

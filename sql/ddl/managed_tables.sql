@@ -68,7 +68,7 @@ BEGIN
 END $$;
 CREATE FUNCTION interfere_in_planner() RETURNS bool IMMUTABLE RETURN interfere();
 SET LOCAL test.command = 'SELECT';
-CREATE TABLE busy (n int PRIMARY KEY);
+CREATE TABLE busy (n int PRIMARY KEY) WITH (partition_by = 'bucket(1, n)');
 CREATE FOREIGN TABLE busy_too (n int NOT NULL CHECK (interfere())) SERVER managed OPTIONS (table 'busy', primary_key 'n');
 SET LOCAL test.command = 'ALTER TABLE busy RENAME TO moved';
 SELECT try($$SELECT lake.overwrite_partitions('busy', 'SELECT 1 WHERE interfere_in_planner()')$$);
@@ -80,9 +80,9 @@ SELECT try($$SELECT lake.overwrite('busy_too', 'SELECT 1 WHERE interfere_in_plan
 SET LOCAL test.command = $$ALTER SERVER managed OPTIONS (SET catalog_name 'other')$$;
 SELECT try($$SELECT lake.overwrite_partitions('busy', 'SELECT 1 WHERE interfere()')$$);
 SELECT try($$SELECT lake.overwrite('busy', 'SELECT 1 WHERE interfere()', 'true')$$);
-CREATE TABLE idle (n int);
+CREATE TABLE idle (n int) WITH (partition_by = 'n');
 CREATE FOREIGN TABLE remapped (n int) SERVER managed OPTIONS (table 'idle');
-CREATE TABLE bystander (n int);
+CREATE TABLE bystander (n int) WITH (partition_by = 'n');
 SET LOCAL test.command = $$ALTER FOREIGN TABLE remapped OPTIONS (SET table 'bystander')$$;
 SELECT try($$SELECT lake.overwrite_partitions('remapped', 'SELECT 1 WHERE interfere_in_planner()')$$);
 ROLLBACK;

@@ -20,7 +20,7 @@ EXCEPTION WHEN OTHERS THEN
 END $$;
 CREATE FUNCTION options(regclass) RETURNS text LANGUAGE sql AS $$
   SELECT string_agg(o, ', ' ORDER BY o) FROM pg_foreign_table, unnest(ftoptions) o
-  WHERE ftrelid = $1 AND o !~ '^(table_uuid|schema_changes)=' $$;
+  WHERE ftrelid = $1 AND o !~ '^(table_uuid|table_settings|schema_changes)=' $$;
 CREATE VIEW entries AS
   SELECT string_agg(table_namespace || '.' || table_name, ' ' ORDER BY table_namespace, table_name)
   FROM lake.iceberg_tables;

@@ -11,9 +11,11 @@ SELECT data_files FROM lake.table_health('m');
 SELECT count(*), sum(id) FROM m;
 SELECT count(*), sum(id) FROM lake.at(NULL::m, 12);
 
--- VACUUM does the same.  The worker needs a property.
+-- lake.maintain does the same.  VACUUM and the worker need a property.
 DO $$BEGIN FOR i IN 1..6 LOOP INSERT INTO m VALUES (0); COMMIT; END LOOP; END$$;
 VACUUM m;
+SELECT count(*) FROM lake.files('m');
+CALL lake.maintain('m');
 SELECT count(*) FROM lake.files('m');
 SELECT FROM lake.set_properties('m', '{"lakefdw.maintenance.enabled": "maybe"}');
 SELECT FROM lake.set_properties('m', '{"lakefdw.maintenance.enabled": "true"}');

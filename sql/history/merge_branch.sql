@@ -248,7 +248,7 @@ SELECT outcome('cherrypick_snapshot', 'd', '4');
 SELECT merged('d');
 
 -- An overwrite would have removed the newer row too.
-SELECT FROM lake.overwrite_partitions('d', $$VALUES (5, 'new')$$);
+SELECT FROM lake.overwrite('d', $$VALUES (5, 'new')$$, 'true');
 SELECT FROM lake.rollback_to_snapshot('d', 6);
 INSERT INTO d VALUES (5, 'newer');
 SELECT outcome('cherrypick_snapshot', 'd', '7');

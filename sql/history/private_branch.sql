@@ -26,9 +26,9 @@ CREATE TABLE source (id int PRIMARY KEY, v int);
 INSERT INTO source VALUES (5);
 SELECT lake.mirror('source');
 CALL lake.refresh_mirrors('source');
-INSERT INTO source VALUES (6);
 SELECT name FROM lake.create_branch('t', 'dev');
 SELECT name FROM lake.create_tag('source_lake', 'refreshed');
+INSERT INTO source VALUES (6);
 
 -- Other tables are read at main, and a mirror includes its queue.
 SET lakefdw.branch = refreshed;

@@ -26,7 +26,7 @@ SELECT pg_typeof(code) FROM exact;
 SELECT snapshot_id AS wide FROM lake.snapshots('t_lake') \gset
 ALTER TABLE t ALTER big TYPE int USING 1, ALTER word TYPE varchar(2) USING 'a',
     ALTER price TYPE numeric(4,0) USING 1, ALTER at TYPE timestamp(0);
-SELECT lake.clone_table('t_lake', 'before_refresh');
+SELECT lake.clone_table('t_lake', 'before_refresh', snapshot => :wide);
 TABLE before_refresh;
 CALL lake.refresh_mirrors('t');
 SET client_min_messages = warning;

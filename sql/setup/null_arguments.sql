@@ -7,7 +7,7 @@ SET client_min_messages = error;
 SET lakefdw.deletion_delay = '1d';
 SET lakefdw.default_server = null_arguments;
 
-CREATE TABLE t (id int PRIMARY KEY, at date) USING iceberg;
+CREATE TABLE t (id int PRIMARY KEY, at date) USING iceberg WITH (partition_by = 'bucket(1, id)');
 INSERT INTO t VALUES (1, '2020-01-01');
 SELECT FROM lake.create_tag('t', 'first', max_ref_age => '100 days'), lake.create_branch('t', 'behind') b,
   lake.create_branch('t', 'ahead', min_snapshots_to_keep => 3, max_snapshot_age => '9 days'),
@@ -70,6 +70,7 @@ INSERT INTO calls VALUES
   ('overwrite_partitions', '{t, "SELECT 7, NULL::date"}'),
   ('process_deletions', '{null_arguments}'),
   ('publish_changes', '{t, staged}'),
+  ('recover_table', '{t}'),
   ('register_table', ARRAY['null_arguments', 'null_arguments.again', :'spare']),
   ('remove_orphan_files', '{t}'),
   ('rename_table', '{null_arguments, null_arguments.spare, null_arguments.renamed}'),

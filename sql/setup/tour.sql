@@ -151,7 +151,7 @@ SELECT operation, summary->>'lakefdw.application-name' AS job FROM lake.snapshot
 -- Expire old snapshots, and delete the files that no reader still needs
 SELECT deleted_data_files_count AS data_files, deleted_manifest_files_count AS manifests, cardinality(expired_snapshot_ids) AS snapshots
 FROM lake.expire_snapshots('bank.prices', older_than => now());
-SET lakefdw.deletion_delay = 0;  -- by default files are kept for three days, so that backups stay usable
+SET lakefdw.deletion_delay = 0;  -- by default files are kept for eight days, so that backups stay usable
 SELECT FROM lake.process_deletions('bank');
 SELECT count(*) FROM lake.deletion_queue;
 SELECT * FROM bank.prices ORDER BY item;

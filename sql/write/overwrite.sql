@@ -97,15 +97,16 @@ CALL edit('t', '{default-spec-id}', '1');
 CALL edit('t', '{default-spec-id}', '0');
 :call lake.overwrite_partitions('t', $$VALUES ('f', 3)$$);
 TABLE v;
--- An unpartitioned table, and more rows than fit in memory
-CALL make('flat', 'n bigint', $$, format_version '1'$$);
+-- A single partition, and more rows than fit in memory
+CALL make('flat', 'n bigint', $$, format_version '1', partition_by 'bucket(1, n)'$$);
 INSERT INTO flat VALUES (0);
 SET lakefdw.write_memory = '1MB';
 :call lake.overwrite_partitions('flat', 'SELECT generate_series(1, 100000)');
 SELECT rows_added FROM lake.overwrite('flat', 'SELECT n + 1 FROM flat', 'n > 0');
 SELECT count(*), min(n) FROM flat;
 -- Identity columns take the query's values.  Trailing columns can be left out.
-CALL make('numbered', 'id int GENERATED ALWAYS AS IDENTITY, n int, twice int GENERATED ALWAYS AS (n * 2) STORED', '');
+CALL make('numbered', 'id int GENERATED ALWAYS AS IDENTITY, n int, twice int GENERATED ALWAYS AS (n * 2) STORED',
+  $$, partition_by 'bucket(1, id)'$$);
 INSERT INTO numbered (n) VALUES (10), (20);
 SELECT rows_added FROM lake.overwrite('numbered', 'SELECT id, n + 1 FROM numbered WHERE id = 2', 'id = 2');
 SELECT rows_added FROM lake.overwrite_partitions('numbered', 'SELECT id, n + 1 FROM numbered');

@@ -8,6 +8,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/placeholder.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/catalog/restored_table.h"
 #include "pg/cleanup/repair.h"
 #include "pg/functions/change_table.h"
@@ -30,6 +31,7 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 	if (!creating_extension)
 	{
 		restored_table_unmark(InvalidOid);
+		restored_place_forget_all();
 		repair_hosted_tables();
 		mirror_finish_restore();
 	}

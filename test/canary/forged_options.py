@@ -37,6 +37,7 @@ VALUES = {
     "schema_changes": "local", "sort_by": "owner", "tiering_column": "other_at",
     "timeline_time_zone": "UTC", "header": "true", "delimiter": ";", "quote": "|", "escape": "|",
     "null": "x", "encoding": "UTF8", "compression": "gzip", "directory_columns": "owner",
+    "table_settings": '{"version": 1, "properties": {"write.data.path": "/"}}',
     "transparent": "true", "skip": "1", "null_padding": "true",
 }
 

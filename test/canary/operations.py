@@ -157,7 +157,6 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
     f"merge('{MERGE}')",
     f"merge_returning('{MERGE} RETURNING 1') r (n int)",
     f"overwrite('{{t}}', 'SELECT {COLUMNS} FROM {{t}}', 'true')",
-    f"overwrite_partitions('{{t}}', 'SELECT {COLUMNS} FROM {{t}}')",
 ), WRITE, EVERYONE) + each("late", [
     f"DO $$BEGIN INSERT INTO {{t}} ({COLUMNS}) SELECT {COLUMNS} FROM {{t}}_lake WHERE at < '2001-01-01';"
     " ASSERT false; EXCEPTION WHEN unique_violation THEN END$$",
@@ -224,6 +223,7 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "create_branch('{t}', 'x')", "replace_branch('{t}', 'b', ref => 'main')", "drop_branch('{t}', 'b')",
     "create_tag('{t}', 'x')", "replace_tag('{t}', 't', ref => 'main')", "drop_tag('{t}', 't')",
     """set_properties('{t}', '{"a": "b"}')""", "unset_properties('{t}', '{a}')",
+    "recover_table('{t}')",
     "create_changelog_view('{t}', 'v')", "allow_directory('{t}', '" + WAREHOUSE + "/elsewhere')",
 ), None, EVERYONE) + each("lake_keyed lake_part", HISTORY + calls(
     """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}', "where" => 'id > 0')""",

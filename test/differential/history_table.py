@@ -340,9 +340,9 @@ class Table(Session):
         self.write(self.matching(condition), model.new_rows(rows), [condition], alone=True)
 
     def step_overwrite_partitions(self, rows):
-        require(self.state.partitioning != "changed")
+        require(self.state.partitioning == "p")
         self.execute(f"SELECT lake.overwrite_partitions('t', '{values_sql(rows)}')")
-        condition = self.state.partitioning and ("p", [row[1] for row in rows])
+        condition = ("p", [row[1] for row in rows])
         self.write(self.matching(condition), model.new_rows(rows), [condition], alone=True)
 
     # Commands that change no row

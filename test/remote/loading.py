@@ -26,7 +26,8 @@ class Hosted(faults.FaultTest):
 
     def test_create_and_overwrite(self):
         self.db.run(f"""BEGIN;
-            CREATE TABLE c USING iceberg WITH (server = {self.name}, namespace = {self.name}) AS TABLE t;
+            CREATE TABLE c USING iceberg WITH (server = {self.name}, namespace = {self.name},
+                                               partition_by = 'bucket(1, id)') AS TABLE t;
             SELECT lake.merge('{MERGE % 'c'}');
             SELECT lake.overwrite_partitions('c', 'SELECT id, v + 10 FROM c');
             SAVEPOINT s; SELECT lake.overwrite('c', 'TABLE t', 'true'); ROLLBACK TO s;

@@ -151,7 +151,7 @@ sub check_object_audit
 	my $settings = 'SET search_path = audited; SET pgaudit.log = none;';
 
 	query("CREATE SCHEMA audited; $settings
-		CREATE TABLE t USING iceberg AS SELECT 1 AS id; INSERT INTO t VALUES (2);
+		CREATE TABLE t USING iceberg WITH (partition_by = 'bucket(1, id)') AS SELECT 1 AS id; INSERT INTO t VALUES (2);
 		CREATE TABLE first_commit AS SELECT min(committed_at) AS at FROM lake.snapshots('t');
 		COPY (SELECT 9 AS id) TO 'file://$node->{warehouse}/loose/1.parquet';
 		SELECT lake.clone_table('t', 'changed'); GRANT ALL ON changed TO auditor;

@@ -21,11 +21,14 @@
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/hash.h"
 #include "access/htup_details.h"
+#include "access/relscan.h"
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "executor/tuptable.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "replication/slot.h"
@@ -47,11 +50,13 @@
 
 #include "io/location.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
 /* Zero-based column numbers of lake.deletion_queue. */
@@ -120,6 +125,8 @@ deletion_queue_begin(CleanupTable *table)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot delete files of a table that has both options \"location\" and \"path_map\""),
 				errhint("Set the option on the server instead."));
+	if (table->version != NULL)
+		restored_place_check_write(table->server, table->options, table->version);
 	queue->rel = private_table_open("queued_deletions", RowExclusiveLock);
 	queue->table = table;
 	directories_ensure(table);
@@ -309,19 +316,32 @@ set_uuid_key(Relation rel, ScanKey key, const char *table_uuid)
 	return get_relname_relid("deletion_queue_metadata", RelationGetNamespace(rel));
 }
 
-void
-deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
+/* Like systable_getnext(), which does not accept a hash index. */
+static HeapTuple
+next_row(SysScanDesc scan)
+{
+	if (scan->iscan == NULL)
+		return systable_getnext(scan);
+	if (!index_getnext_slot(scan->iscan, ForwardScanDirection, scan->slot))
+		return NULL;
+	return ExecFetchSlotHeapTuple(scan->slot, false, NULL);
+}
+
+/*
+ * Calls visit for the rows that the named index has for count keys.  A hash index can also return
+ * other rows.
+ */
+static void
+visit_rows(const char *index, ScanKey keys, int count, QueueVisitor visit, void *arg)
 {
 	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
-	ScanKeyData key;
-	Oid			index = table_uuid == NULL ? InvalidOid : set_uuid_key(rel, &key, table_uuid);
-	SysScanDesc scan = systable_beginscan(rel, index, OidIsValid(index), NULL, table_uuid != NULL,
-										  &key);
+	SysScanDesc scan = systable_beginscan(rel, get_relname_relid(index, RelationGetNamespace(rel)),
+										  true, NULL, count, keys);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake queue row",
 												  ALLOCSET_SMALL_SIZES);
 	HeapTuple	row;
 
-	while ((row = systable_getnext(scan)) != NULL)
+	while ((row = next_row(scan)) != NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
 		const QueuedFile *file = deletion_queue_decode(rel, row);
@@ -334,6 +354,78 @@ deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 	MemoryContextDelete(scratch);
 	systable_endscan(scan);
 	table_close(rel, NoLock);
+}
+
+void
+deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
+{
+	ScanKeyData key;
+
+	if (table_uuid != NULL)
+		ScanKeyInit(&key, QUEUE_TABLE_UUID + 1, BTEqualStrategyNumber, F_TEXTEQ,
+					CStringGetTextDatum(name_from_lake(table_uuid)));
+	visit_rows("deletion_queue_metadata", &key, table_uuid != NULL ? 1 : 0, visit, arg);
+}
+
+void
+deletion_queue_visit_path(const char *path, QueueVisitor visit, void *arg)
+{
+	ScanKeyData key;
+
+	ScanKeyInit(&key, QUEUE_PATH + 1, HTEqualStrategyNumber, F_TEXTEQ,
+				CStringGetTextDatum(name_from_lake(path)));
+	visit_rows("deletion_queue_path", &key, 1, visit, arg);
+}
+
+/* Only a redundant file can be due before the cutoff; see deletion_is_due(). */
+void
+deletion_queue_visit_ripe(const DeletionHorizon *horizon, QueueVisitor visit, void *arg)
+{
+	static const char index[] = "deletion_queue_time";
+	ScanKeyData keys[2];
+
+	/* A scan changes its keys, so each gets new ones. */
+	ScanKeyEntryInitialize(&keys[0], SK_ISNULL | SK_SEARCHNULL, QUEUE_IS_REDUNDANT + 1,
+						   InvalidStrategy, InvalidOid, InvalidOid, InvalidOid, 0);
+	ScanKeyInit(&keys[1], QUEUE_QUEUED_AT + 1, BTLessEqualStrategyNumber, F_TIMESTAMPTZ_LE,
+				TimestampTzGetDatum(horizon->cutoff));
+	visit_rows(index, keys, 2, visit, arg);
+	for (int is_redundant = 0; is_redundant <= 1; is_redundant++)
+	{
+		ScanKeyInit(&keys[0], QUEUE_IS_REDUNDANT + 1, BTEqualStrategyNumber, F_BOOLEQ,
+					BoolGetDatum(is_redundant));
+		ScanKeyInit(&keys[1], QUEUE_QUEUED_AT + 1, BTLessEqualStrategyNumber, F_TIMESTAMPTZ_LE,
+					TimestampTzGetDatum(is_redundant ? DT_NOEND : horizon->cutoff));
+		visit_rows(index, keys, 2, visit, arg);
+	}
+}
+
+int64
+deletion_queue_count(const char *server)
+{
+	Relation	rel = private_table_open("queued_deletions", AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	NameData	last = {0};
+	bool		is_selected = false;
+	int64		count = 0;
+	HeapTuple	row;
+
+	while ((row = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Name		name = DatumGetName(heap_getattr(row, QUEUE_SERVER + 1, RelationGetDescr(rel),
+													 &is_null));
+
+		if (strcmp(NameStr(*name), NameStr(last)) != 0)
+		{
+			last = *name;
+			is_selected = server_is_selected(server, NameStr(last));
+		}
+		count += is_selected;
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+	return count;
 }
 
 List *

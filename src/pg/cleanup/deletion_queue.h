@@ -85,6 +85,12 @@ extern QueuedFile *deletion_queue_decode(Relation rel, HeapTuple tuple);
 typedef void (*QueueVisitor) (void *arg, const QueuedFile *file);
 extern void deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg);
 
+/* Likewise, for at least the rows with this path. */
+extern void deletion_queue_visit_path(const char *path, QueueVisitor visit, void *arg);
+
+/* Returns the number of rows of the selected servers; see server_is_selected(). */
+extern int64 deletion_queue_count(const char *server);
+
 /*
  * Returns up to limit of a table's redundant QueuedFiles, oldest first, or of its other
  * superseded metadata files, newest first.  Takes no predicate locks.
@@ -124,6 +130,10 @@ typedef struct DeletionHorizon
 	TransactionId running;		/* oldest running XID; invalid until needed */
 	TransactionId slot_xmin;	/* of replication slots; set with running */
 } DeletionHorizon;
+
+/* Calls visit for at least the rows that are due.  Reads none that must wait for the delay. */
+extern void deletion_queue_visit_ripe(const DeletionHorizon *horizon, QueueVisitor visit,
+									  void *arg);
 
 /* Returns the current horizon. */
 extern DeletionHorizon deletion_horizon(void);

@@ -213,10 +213,7 @@ add_row(QueueRun *run, const QueuedFile *file)
 	run->due++;
 }
 
-/*
- * QueueVisitor: adds a file to the run if it is due and its server is selected.  The other rows are
- * at most counted, so the many that are waiting for the delay take no memory.
- */
+/* QueueVisitor: adds a file to the run if it is due and its server is selected. */
 static void
 read_row(void *arg, const QueuedFile *file)
 {
@@ -228,8 +225,6 @@ read_row(void *arg, const QueuedFile *file)
 	MemoryContextReset(run->scratch);
 	if (is_selected && deletion_is_due(&run->horizon, file))
 		add_row(run, file);
-	else
-		run->counts.kept += is_selected;
 }
 
 /* ---- checking a table ---- */
@@ -351,6 +346,7 @@ note_waiting(void *arg, const QueuedFile *file)
 	for (QueueRow *row = find_name(run, file->path); row != NULL; row = row->same_name)
 	{
 		bool		is_same_file = strcmp(row->path, file->path) == 0 &&
+			strcmp(row->group->first->uuid, file->uuid) == 0 &&
 			strcmp(row->group->first->server, file->server) == 0;
 
 		if (is_same_file && !deletion_is_due(&run->horizon, file))
@@ -402,8 +398,8 @@ check_group(void *arg)
 	if (group->decision.last_version != NULL)
 		group->keeps_last_version = hold_release_unrecorded(group->table,
 															group->decision.last_version);
-	if (!group->decision.awaits_clone)
-		deletion_queue_visit(group->table->uuid, note_waiting, run);
+	foreach(cell, group->decision.awaits_clone ? NIL : group->rows)
+		deletion_queue_visit_path(((QueueRow *) lfirst(cell))->path, note_waiting, run);
 }
 
 /* ---- deleting ---- */
@@ -860,7 +856,9 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms, int64 sl
 	progress_begin("process_deletions", InvalidOid);
 	run.horizon = deletion_horizon();
 	run.slack_ms = slack_ms;
-	deletion_queue_visit(NULL, read_row, &run);
+	deletion_queue_visit_ripe(&run.horizon, read_row, &run);
+	if (slack_ms == DELETE_ALL_DUE)
+		run.counts.kept = Max(deletion_queue_count(server) - run.due, 0);
 	if (run.due > 0)
 		process_groups(&run, max_files, max_ms);
 	progress_end();

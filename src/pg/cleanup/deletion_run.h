@@ -14,7 +14,8 @@ typedef struct DeletionCounts
 {
 	int64		deleted;
 	int64		deleted_versions;	/* metadata files among them */
-	int64		kept;			/* still in the queue */
+	int64		kept;			/* still in the queue; without DELETE_ALL_DUE,
+								 * only the due ones */
 	const char *problem;		/* why the first due file was kept, or NULL */
 	int64		check_ms;		/* time taken to check the due files */
 	bool		has_more;		/* did a limit leave due files? */

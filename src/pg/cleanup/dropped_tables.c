@@ -236,9 +236,21 @@ dropped_table_take(DroppedTable *table)
 	CommandCounterIncrement();
 }
 
+/* Is the purge of a record still waiting for the delay?  This reads one row of the queue. */
+static bool
+is_waiting(const Datum *values, TimestampTz cutoff)
+{
+	TimestampTz dropped_at = DatumGetTimestampTz(values[DROPPED_AT]);
+	const char *uuid = name_to_lake(TextDatumGetCString(values[DROPPED_UUID]));
+	List	   *newest = dropped_at > cutoff ? deletion_queue_versions(uuid, false, 1) : NIL;
+
+	return newest != NIL && ((QueuedFile *) linitial(newest))->queued_at == dropped_at;
+}
+
 void
 dropped_tables_prune(void)
 {
+	TimestampTz cutoff = deletion_horizon().cutoff;
 	Relation	rel = private_table_open("dropped_tables", RowExclusiveLock);
 	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
 	HeapTuple	row;
@@ -250,7 +262,8 @@ dropped_tables_prune(void)
 		bool		nulls[DROPPED_COLUMNS];
 
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
-		if (!read_queue(values, &table) && extension_table_try_delete(rel, &row->t_self))
+		if (!is_waiting(values, cutoff) && !read_queue(values, &table) &&
+			extension_table_try_delete(rel, &row->t_self))
 			past_definitions_forget(table.uuid);
 	}
 	table_close(rel, NoLock);

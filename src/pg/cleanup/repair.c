@@ -10,8 +10,10 @@
 
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/memutils.h"
 
+#include "base/text.h"
 #include "catalogs/metadata_file.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -20,7 +22,10 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/repair.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/relation.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -64,9 +69,30 @@ rebuild_file(ObjectStore *store, const char *directory, const char *lost)
 }
 
 /*
+ * Raises 58P01 if the manifest list of a table's current snapshot is missing.  Cleanup deletes the
+ * files that only an expired snapshot needs together, so that one stands for them all.
+ */
+static void
+check_manifest_list(ObjectStore *store, const LakeTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, table, store);
+	const char *list;
+
+	if (!iterator->seek(iterator, table->current_snapshot->id))
+		return;
+	list = snapshot_iterator_next(iterator, arena)->manifest_list;
+	if (list != NULL && lake_store_allows(store, arena, lake_store_canonical(store, arena, list)) &&
+		lake_file_find(store, arena, list) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_FILE),
+				errmsg("manifest list \"%s\" does not exist", name_from_lake(list)));
+}
+
+/*
  * lake_try callback: rebuilds the metadata file of a Repair's entry if it is missing, and then
- * checks the files of its current snapshot.  An intact table costs one request, so that a failover
- * stays quick.
+ * checks the files of its current snapshot.  Of an intact table, it reads only the metadata file
+ * and the manifest list, so that a failover stays quick.
  */
 static void
 repair_table(void *arg)
@@ -79,21 +105,73 @@ repair_table(void *arg)
 	const LakeTable *table;
 
 	/* Servers with different warehouses can share a catalog. */
-	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)) ||
-		lake_file_find(store, arena, location) != NULL)
+	if (!lake_store_allows(store, arena, lake_store_canonical(store, arena, location)))
 		return;
+	if (lake_file_find(store, arena, location) != NULL)
+	{
+		table = metadata_open_if_valid(store, location);
+		if (table != NULL && table->current_snapshot != NULL)
+			check_manifest_list(store, table);
+		return;
+	}
 	store = lake_writing_store(repair->server, GetUserId());
 	confinement_apply(store, directory);
 	if (!rebuild_file(store, directory, location))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("metadata file \"%s\" does not exist, and no later one has its version",
-					   name_from_lake(location)),
-				errhint("Restore the table's files from a copy of the warehouse, or set its "
-						"metadata_location in iceberg_tables to another version."));
+					   name_from_lake(location)));
 	table = format_open_file(lake_format(), arena, store, location);
 	if (table->current_snapshot != NULL)
 		table_check_snapshot(arena, store, table, table->current_snapshot, NULL);
+}
+
+/* Returns the quoted name of a foreign table of the server that maps an entry, or NULL. */
+static const char *
+find_mapping(Oid server, TableIdent ident)
+{
+	const char *name = NULL;
+
+	foreach_oid(relid, foreign_tables_list(server))
+	{
+		LakeTableOptions options;
+
+		options_parse_identity(GetForeignTable(relid)->options, &options);
+		if (options_path(&options) != NULL || !strings_equal(options.table, ident.name) ||
+			!strings_equal(options.name_space, ident.name_space))
+			continue;
+
+		/* Prefer the managed one, which can be a mirror. */
+		options.relid = relid;
+		if (name == NULL || managed_is_recorded(&options))
+			name = ddl_quoted_name(relid);
+	}
+	return name;
+}
+
+/* Warns of a table that could not be repaired, and says how to go on if its version is gone. */
+static void
+warn_of_table(const Repair *repair, const ErrorData *error)
+{
+	TableIdent	ident = repair->entry->ident;
+	const char *hint = error->hint;
+
+	if (error->sqlerrcode == ERRCODE_UNDEFINED_FILE)
+	{
+		const char *name = find_mapping(repair->server, ident);
+
+		hint = psprintf("Restore its files from a copy of the warehouse, and claim again.  "
+						"Or move it to the oldest version that survives, with %s.",
+						name == NULL ? "a foreign table and lake.recover_table()" :
+						psprintf("SELECT lake.recover_table(%s)", quote_literal_cstr(name)));
+	}
+	ereport(WARNING,
+			errcode(error->sqlerrcode),
+			errmsg("could not check or repair lake table \"%s.%s\" of server \"%s\"",
+				   name_from_lake(ident.name_space), name_from_lake(ident.name),
+				   GetForeignServer(repair->server)->servername),
+			errdetail_internal("%s", error_text(error)),
+			hint == NULL ? 0 : errhint("%s", hint));
 }
 
 /*
@@ -139,14 +217,7 @@ repair_server(void *arg)
 		if (error != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
 			ReThrowError(error);
 		if (error != NULL)
-			ereport(WARNING,
-					errcode(error->sqlerrcode),
-					errmsg("could not check or repair lake table \"%s.%s\" of server \"%s\"",
-						   name_from_lake(entry->ident.name_space),
-						   name_from_lake(entry->ident.name),
-						   GetForeignServer(repair->server)->servername),
-					errdetail_internal("%s", error_text(error)),
-					error->hint == NULL ? 0 : errhint("%s", error->hint));
+			warn_of_table(repair, error);
 		MemoryContextSwitchTo(outer);
 		MemoryContextReset(scratch);
 	}

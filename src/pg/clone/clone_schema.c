@@ -29,6 +29,7 @@
 #include "pg/catalog/upload_batch.h"
 #include "pg/clone/clone_table.h"
 #include "pg/clone/schema_origin.h"
+#include "pg/clone/view_guard.h"
 #include "pg/config/selector.h"
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/definition/deparsed.h"
@@ -336,6 +337,7 @@ create_view(void *arg)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("a copy of view \"%s\" would use other tables, functions or operators",
 					   name));
+	view_guard_add(view, query);
 	CreateComments(view, RelationRelationId, 0, GetComment(cloner->relid, RelationRelationId, 0));
 	if (options[0] != '\0')
 		ddl_run(psprintf("ALTER VIEW %s SET (%s)", ddl_quoted_name(view), options));

@@ -55,6 +55,7 @@
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/transaction/recorded_settings.h"
 #include "pg/util/compat.h"
 #include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
@@ -192,7 +193,10 @@ clone_push_snapshot(List *relids)
 
 	foreach_oid(relid, relids)
 	{
-		if (has_pending_changes(relid))
+		bool		may_refresh = clone_find_obstacle(relid) == NULL &&
+			privilege_is_owner(relid, GetUserId()) && replica_write.lock_refresh(relid);
+
+		if (may_refresh || has_pending_changes(relid))
 			changed = lappend_oid(changed, relid);
 	}
 	CommandCounterIncrement();
@@ -235,10 +239,17 @@ may_predate_types(const CloneSource *source)
 {
 	const LakeRelation *relation = source->definition->relation;
 	const LakeSnapshot *snapshot = source->version.snapshot;
+	bool		result;
 
-	return relation->is_replica && snapshot != NULL &&
-		(snapshot->id != inspect_current_id(relation->table) ||
-		 replica_table.may_have_new_types(relation->relid));
+	if (!relation->is_replica || snapshot == NULL)
+		return false;
+
+	/* See the state that refresh_source() has left. */
+	ddl_push_snapshot();
+	result = snapshot->id != inspect_current_id(relation->table) ||
+		replica_table.may_have_new_types(relation->relid);
+	PopActiveSnapshot();
+	return result;
 }
 
 /* Returns a DETAIL if a constraint passes on the whole row as a type that a clone's rows lack. */
@@ -291,6 +302,33 @@ select_definition(CloneSource *source, const LakeSelector *selector)
 		source->version.schema = relation->table->schema;
 }
 
+/* Does the lake table have a field for which the foreign table has no column? */
+static bool
+has_unused_field(const LakeRelation *relation)
+{
+	int			used = 0;
+
+	for (int i = 0; i < relation->column_count; i++)
+		used += relation->columns[i].field != NULL;
+	return used < relation->table->schema->field_count;
+}
+
+/*
+ * Gives a mirror's lake table the rows that the mirror shows, if those are to be cloned.  An
+ * earlier version needs a refresh only for a dropped column.  Until the lake table has lost that
+ * too, it looks like a field that the foreign table hides, which a clone omits.
+ */
+static void
+refresh_source(Oid relid, const LakeSelector *selector, const LakeOpen *how)
+{
+	bool		is_head = selector->kind == LAKE_SELECT_CURRENT ||
+		(selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0);
+
+	if (replica_table.is_replica(relid) &&
+		(is_head || has_unused_field(lake_relation_open(relid, how))))
+		replica_write.refresh(relid, is_head);
+}
+
 CloneSource
 clone_open_source(Oid relid, const LakeSelector *selector)
 {
@@ -302,6 +340,7 @@ clone_open_source(Oid relid, const LakeSelector *selector)
 	reject_obstacle(get_rel_name(relid), clone_find_obstacle(relid));
 	clone_check_source(relid);
 	maintenance_check_execute("create_tag");
+	refresh_source(relid, selector, &how);
 	relation = has_pending_changes(relid) ? clone_open_head(relid) :
 		lake_relation_open(relid, &how);
 	definition = definition_read_lake(relation);
@@ -556,6 +595,7 @@ clone_create(const CloneSource *selected, Oid schema, const char *name)
 				errdetail_internal("%s", trial.problem));
 	table = create_table_copy(relid, clone_options(&certain, relid), wanted->relation,
 							  &source.version);
+	recorded_settings_update(relid);
 	relation_revoke_all(relid);
 	if (is_derived)
 		try_constraints(wanted, relid);
@@ -676,6 +716,7 @@ clone_reset(const Definition *clone, const Definition *source, const LakeSchema 
 	else
 		options = GetForeignTable(old->relid)->options;
 	table = create_table_copy(old->relid, options, source->relation, &head.version);
+	recorded_settings_update(old->relid);
 	if (dropped == NULL)
 		past_definitions_forget(old->table->uuid);
 	CacheInvalidateRelcacheByRelid(old->relid);

@@ -272,6 +272,7 @@ static const LakeOption lake_options[] = {
 	{"table_uuid", ForeignTableRelationId, NULL, NULL},
 	{"schema_changes", ForeignTableRelationId, NULL, "lake|local"},
 	{"managed", ForeignTableRelationId, NULL, "true|false"},
+	{"table_settings", ForeignTableRelationId, check_not_empty},
 	{"mirror", ForeignTableRelationId, check_not_empty},
 	{"tiering_column", ForeignTableRelationId, check_not_empty},
 	{"transparent", ForeignTableRelationId, NULL, "true"},

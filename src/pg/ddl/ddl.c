@@ -13,6 +13,7 @@
 #include "commands/event_trigger.h"
 #include "commands/tablecmds.h"
 #include "commands/trigger.h"
+#include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -25,6 +26,7 @@
 #include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/catalog/restored_table.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/config/selector.h"
@@ -45,6 +47,7 @@
 #include "pg/ddl/type_users.h"
 #include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/transaction/recorded_settings.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -205,7 +208,13 @@ table_created(Oid relid, const Node *statement, CommandId start)
 	import_defaults(change);
 	record_directories(change, imports && !session_skips_validation());
 	if (!is_checked && session_restores_dump() && !has_hosted_entry(relid))
+	{
 		restored_table_mark(relid);
+		if (!has_own_catalog(relid))
+			restored_place_record(GetForeignServerIdByRelId(relid), relid);
+	}
+	else if (is_checked || !session_skips_validation())
+		recorded_settings_update(relid);
 	if (!is_checked && !imports)
 		create_placeholder(relid, PLACEHOLDER_RESTORED);
 	if (!is_checked)
@@ -722,6 +731,7 @@ rename_server_records(const char *from, const char *to)
 	extension_table_rename_server(private_table_open("queued_deletions", mode), from, to);
 	extension_table_rename_server(private_table_open("table_directories", mode), from, to);
 	extension_table_rename_server(private_table_open("past_definitions", mode), from, to);
+	extension_table_rename_server(private_table_open("restored_places", mode), from, to);
 }
 
 /*
@@ -743,6 +753,8 @@ server_created(const CreateForeignServerStmt *statement)
 		is_lake_server(get_foreign_server_oid(statement->servername, false)))
 	{
 		forget_former_server(statement->servername);
+		if (session_restores_dump())
+			restored_place_record(get_foreign_server_oid(statement->servername, false), InvalidOid);
 		directories_record_entries(get_foreign_server_oid(statement->servername, false));
 	}
 }

@@ -8,6 +8,7 @@
 
 #include "common/int.h"
 #include "utils/builtins.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/text.h"
@@ -15,7 +16,9 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/common/restore_rows.h"
+#include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/audit.h"
 #include "pg/util/runtime_pg.h"
@@ -161,6 +164,26 @@ stored_ref_age_ms(const LakeRelation *relation, const SnapshotRef *old, const Hi
 }
 
 /*
+ * Returns the relation, or opens it again after a refresh if it is a mirror whose current rows the
+ * ref is to get.  Some of those may be only in its source so far.
+ */
+static const LakeRelation *
+refresh_replica(FunctionCallInfo fcinfo, const LakeRelation *relation, bool is_new)
+{
+	LakeSelector selector;
+	bool		wants_head = is_new;
+
+	if (version_from_arguments(fcinfo, NULL, &selector))
+		wants_head = selector.kind == LAKE_SELECT_REF && strcmp(selector.ref, "main") == 0;
+	if (!wants_head || !replica_write.lock_refresh(relation->relid))
+		return relation;
+	PushActiveSnapshot(GetTransactionSnapshot());
+	replica_write.refresh(relation->relid, true);
+	PopActiveSnapshot();
+	return history_open_in_query(relation->relid, InvalidOid);
+}
+
+/*
  * Points a ref at the requested snapshot.  By default, a new ref gets the
  * current one, and an existing ref stays where it is.  The caller has filled
  * in the ref's name, type and retention settings in *change.
@@ -193,6 +216,7 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	}
 	else if (replaces)
 		throw_no_ref(relation, change->ref, change->is_tag);
+	relation = refresh_replica(fcinfo, relation, old == NULL);
 	change->snapshot_id = inspect_version_or(fcinfo, relation, old != NULL ? old->snapshot_id :
 											 inspect_current_id(relation->table));
 	change->max_ref_age_ms = stored_ref_age_ms(relation, old, change);

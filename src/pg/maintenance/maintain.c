@@ -150,7 +150,7 @@ may_maintain(const MaintenanceTarget *target)
  * Returns whether there was any work or error.
  */
 static bool
-maintain_targets(Oid relid)
+maintain_targets(Oid relid, MaintenanceMode mode)
 {
 	bool		is_named = OidIsValid(relid);
 	Oid			server = InvalidOid;
@@ -172,8 +172,7 @@ maintain_targets(Oid relid)
 			 */
 			server = target->server;
 			name = target->name;
-			result = run_in_context(target,
-									may_maintain(target) ? MAINTAIN_NAMED : MAINTAIN_ENABLED);
+			result = run_in_context(target, may_maintain(target) ? mode : MAINTAIN_ENABLED);
 			failure = result.failure;
 		}
 		else if ((!is_named || (!OidIsValid(target->relid) && target->server == server)) &&
@@ -190,10 +189,11 @@ maintain_targets(Oid relid)
 	return has_reported;
 }
 
+/* VACUUM is run from habit, so it must not expire the history that another engine looks after. */
 void
 maintain_for_vacuum(Oid relid)
 {
-	(void) maintain_targets(relid);
+	(void) maintain_targets(relid, MAINTAIN_VACUUM);
 }
 
 Datum
@@ -206,7 +206,7 @@ lakefdw_maintain(PG_FUNCTION_ARGS)
 				errmsg("lake.maintain() cannot run inside a transaction block or a function"));
 	if (!PG_ARGISNULL(0))
 		check_named_table(PG_GETARG_OID(0));
-	if (!maintain_targets(PG_ARGISNULL(0) ? InvalidOid : PG_GETARG_OID(0)))
+	if (!maintain_targets(PG_ARGISNULL(0) ? InvalidOid : PG_GETARG_OID(0), MAINTAIN_NAMED))
 		ereport(NOTICE, errmsg("no maintenance is due"));
 	PG_RETURN_VOID();
 }

@@ -38,6 +38,7 @@
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock_wait.h"
+#include "pg/transaction/recorded_settings.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -92,6 +93,13 @@ typedef struct MaintenanceRun
 	DeletionCounts deletions;
 	List	   *outcomes;		/* descriptions of resolved commits */
 } MaintenanceRun;
+
+/* Has a user asked for this very table, and so is waiting for it? */
+static bool
+is_named(MaintenanceMode mode)
+{
+	return mode == MAINTAIN_NAMED || mode == MAINTAIN_VACUUM;
+}
 
 /* ---- the schedule and the log ---- */
 
@@ -191,7 +199,7 @@ run_step(MaintenanceRun *run, MaintenanceEntry *entry, void (*step) (void *run))
 
 	run->processed = 0;
 	progress_throttle(entry->is_automatic && autovacuum_vac_cost_delay != 0);
-	error = maintenance_step(object, run->mode == MAINTAIN_NAMED ? 0 : patience, step, run);
+	error = maintenance_step(object, is_named(run->mode) ? 0 : patience, step, run);
 	if (error == NULL)
 	{
 		entry->processed += run->processed;
@@ -274,6 +282,8 @@ check_table(void *arg)
 	if (!run->is_locked)
 		return;
 	relation = lake_relation_open(target->relid, &how);
+	recorded_settings_store(relation, recorded_settings_of(relation, relation->table),
+							relation->table->metadata_location);
 	run->is_due = is_covered(run, relation->table);
 	if (relation->snapshot != NULL)
 		idle_ms = timestamp_to_unix_ms(now) - Max(relation->snapshot->timestamp_ms, 0);
@@ -300,7 +310,7 @@ open_target(const MaintenanceRun *run)
 static bool
 yields_to_client(MaintenanceRun *run, const LakeRelation *relation)
 {
-	if (run->mode == MAINTAIN_NAMED || !run->action->adds_snapshot ||
+	if (is_named(run->mode) || !run->action->adds_snapshot ||
 		!client_lease_defers(relation))
 		return false;
 	run->target->review_at = Min(run->target->review_at, time_after(naps(MAX_POLL_NAPS)));
@@ -615,7 +625,7 @@ maintenance_run(MaintenanceTarget *target, MaintenanceMode mode)
 		return (MaintenanceResult) {0};
 	if (TIMESTAMP_IS_NOEND(target->poll_at))
 	{
-		ereport(mode == MAINTAIN_NAMED ? WARNING : DEBUG1,
+		ereport(is_named(mode) ? WARNING : DEBUG1,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("skipping maintenance of %s because it was restored from a dump",
 					   target->name),

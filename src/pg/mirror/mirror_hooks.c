@@ -16,6 +16,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
+#include "pg/mirror/catch_up.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -518,6 +519,8 @@ mirror_hooks_install(void)
 		.admits_workers = admits_workers,
 		.open_target = open_cold_rows,
 		.reject_source_row = reject_source_row,
+		.lock_refresh = catch_up_lock,
+		.refresh = catch_up,
 		.before_expiry = before_expiry
 	};
 

@@ -102,6 +102,20 @@ typedef struct ReplicaWriteHooks
 	/* Raises 55000 when such a statement reaches a row of the source. */
 	void		(*reject_source_row) (const LakeRelation *relation);
 
+	/*
+	 * Excludes other refreshes of a replica until the transaction ends.
+	 * Returns false if the relation is certain to need none.
+	 */
+	bool		(*lock_refresh) (Oid relid);
+
+	/*
+	 * Writes the rows and columns that a replica shows under the active
+	 * snapshot to its lake table, as pending changes.  That snapshot must
+	 * follow lock_refresh.  With needs_all_rows, raises an error if a row
+	 * cannot be written yet.
+	 */
+	void		(*refresh) (Oid relid, bool needs_all_rows);
+
 	/* Is called before snapshots of a replica expire. */
 	void		(*before_expiry) (const LakeRelation *relation);
 } ReplicaWriteHooks;

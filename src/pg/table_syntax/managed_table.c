@@ -42,6 +42,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/past_definitions.h"
@@ -193,6 +194,8 @@ open_entry(Followed *followed, int capability)
 		return "Its UUID is not the one in the option table_uuid.";
 	if (is_transactional(followed))
 		return NULL;
+	if (restored_place_is_shared(&followed->server_options, options, followed->table))
+		return "This database might be a copy.";
 
 	/* A schema-only dump has the options, but not the record. */
 	known = cleanup_table_make(&followed->server_options, options, catalog, followed->table);

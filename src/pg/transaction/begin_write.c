@@ -15,6 +15,7 @@
 #include "io/http/http.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/catalog/restored_table.h"
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
@@ -150,6 +151,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 	if ((use == PENDING_INSERT && relation->table->current_snapshot != NULL) ||
 		(session_has_dump_settings() && restored_table_is_marked(relation->relid)))
 		catalog_identity_check_restore();
+	restored_place_check_write(relation->server, relation->options, relation->table);
 }
 
 /*

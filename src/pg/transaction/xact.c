@@ -52,6 +52,7 @@
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/late_discard.h"
 #include "pg/transaction/lock_wait.h"
+#include "pg/transaction/recorded_settings.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
@@ -76,6 +77,7 @@ typedef struct Commits
 	int			count;
 	TableBuild *tables;			/* sorted by entry_compare() */
 	EntryCommit *entries;		/* in the same order */
+	const char **settings;		/* likewise; see recorded_settings_of() */
 	const EntryCommit *stale;	/* entry that failed the last attempt */
 	bool		is_optimistic;	/* was the first refresh skipped? */
 	MemoryContext context;
@@ -166,11 +168,13 @@ build_all(Commits *commits, bool is_locked)
 	sync_all(commits);
 	for (int i = 0; i < commits->count; i++)
 	{
-		ObjectStore *store = commits->tables[i].table->relation->store;
+		const LakeRelation *relation = commits->tables[i].table->relation;
 		TableCommit *commit = &commits->entries[i].commit;
 
-		if (commit->new_table != NULL)
-			metadata_cache_add_written(store, commit->new_table);
+		if (commit->new_table == NULL)
+			continue;
+		commits->settings[i] = recorded_settings_of(relation, commit->new_table);
+		metadata_cache_add_written(relation->store, commit->new_table);
 		commit->new_table = NULL;
 	}
 	table_build_await_time();
@@ -382,8 +386,14 @@ commit_tables(Commits *commits)
 	UnregisterSnapshot(since);
 	end_retry();
 	for (int i = 0; i < commits->count; i++)
-		commits->tables[i].table->is_committed =
-			commits->entries[i].commit.updates != NULL;
+	{
+		PendingTable *table = commits->tables[i].table;
+		const TableCommit *commit = &commits->entries[i].commit;
+
+		table->is_committed = commit->updates != NULL;
+		if (table->is_committed)
+			recorded_settings_store(table->relation, commits->settings[i], commit->metadata_file);
+	}
 	injection_point("after-swap");
 	log_commits(commits);
 }
@@ -446,6 +456,7 @@ begin_commits(Commits *commits)
 		  compare_tables);
 	check_atomic(commits);
 	commits->entries = palloc0_array(EntryCommit, count);
+	commits->settings = palloc0_array(const char *, count);
 	for (int i = 0; i < commits->count; i++)
 	{
 		TableBuild *build = &commits->tables[i];

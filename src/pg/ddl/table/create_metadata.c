@@ -26,6 +26,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/catalog/upload_batch.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/ownership.h"
@@ -546,6 +547,7 @@ create_table_copy(Oid relid, List *stored, const LakeRelation *source, const Lak
 	options.table_uuid = table->uuid;
 	ddl_store_table_options(relid, ddl_with_option(stored, "table_uuid", table->uuid));
 	managed_record(relid, &options);
+	restored_place_note_creation(table->uuid);
 	pin_note_creation(lake_table_key(source->server, &options));
 	table_close(rel, NoLock);
 	return table;

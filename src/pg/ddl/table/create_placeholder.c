@@ -13,6 +13,8 @@
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
+#include "pg/catalog/table_settings.h"
 #include "pg/config/option.h"
 #include "pg/ddl/table/create_metadata.h"
 #include "pg/ddl/table/create_placeholder.h"
@@ -41,10 +43,7 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	Relation	rel = table_open(relid, AccessShareLock);
 	TableCreation creation = {
 		.location = creation_default_location(catalog, placeholder_directory),
-		.format_version = format->default_version,
 		.schema = creation_make_schema(arena, rel, false, false),
-		.property_count = 1,
-		.properties = &(KeyValue) {PROPERTY_INFINITY, "true"},
 		.uuid = options->table_uuid == NULL ? NULL : placeholder_uuid(options->table_uuid)
 	};
 	Placeholder result = {relid};
@@ -57,14 +56,15 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 		/* Until a refresh, a mirror's renamed column keeps its lake name. */
 		while (lake_schema_find_name(creation.schema, field->name) != field)
 			field->name = psprintf("%s_", field->name);
-		if (field->type->kind == LAKE_VARIANT)
-			creation.format_version = 3;
 	}
+	table_settings_apply(&creation,
+						 options_find(GetForeignTable(relid)->options, OPTION_TABLE_SETTINGS));
 	if (options->primary_key != NULL)
 		creation_add_identifiers(creation.schema, rel, options->primary_key);
 	creation_add_recorded_types(&creation, RelationGetDescr(rel));
 	table_close(rel, NoLock);
 	file = format->encode(arena, NULL, format->create(arena, &creation), false);
+	restored_place_note_creation(file.table->uuid);
 	result.location = psprintf("%s/00000-%s%s", file.directory, file.table->uuid, file.suffix);
 	result.metadata = pnstrdup((const char *) file.contents.data, file.contents.len);
 	return result;
@@ -124,6 +124,18 @@ create_placeholder(Oid relid, PlaceholderCause cause)
 		(void) lake_try(set_placeholder, &(PlaceholderRequest) {relid, cause});
 }
 
+bool
+has_own_catalog(Oid relid)
+{
+	LakeServerOptions server;
+	LakeTableOptions options;
+
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
+	options_parse_identity(GetForeignTable(relid)->options, &options);
+	return options_path(&options) == NULL && placeholder_is_supported(&server) &&
+		strcmp(server.catalog, DEFAULT_CATALOG) == 0;
+}
+
 typedef struct EntryLookup
 {
 	Oid			relid;
@@ -141,8 +153,7 @@ find_entry(void *arg)
 
 	options_get_server(GetForeignServerIdByRelId(lookup->relid), &server);
 	options_get_table(lookup->relid, &options);
-	lookup->is_found = options_path(&options) == NULL && placeholder_is_supported(&server) &&
-		catalog_has(registry_catalog(&server, NULL, NULL), CATALOG_JOINS_TRANSACTION) &&
+	lookup->is_found = has_own_catalog(lookup->relid) &&
 		hosted_catalog_latest(&server, options_ident(&options), &entry);
 }
 

@@ -18,6 +18,9 @@ typedef enum PlaceholderCause
  */
 extern void create_placeholder(Oid relid, PlaceholderCause cause);
 
+/* Does a foreign table name an entry of the catalog in the schema lake? */
+extern bool has_own_catalog(Oid relid);
+
 /*
  * Is a foreign table's lake table in the hosted catalog?  A restored table then is this database's
  * own, since a dump defines its tables before their entries.  Returns false if that is unknown.

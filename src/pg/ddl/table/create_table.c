@@ -21,6 +21,7 @@
 #include "catalogs/file_catalog.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/config/option.h"
 #include "pg/ddl/table/alter_server.h"
 #include "pg/ddl/table/create_table.h"
@@ -373,6 +374,7 @@ create_lake_table(Oid relid)
 			options.table_uuid = uuid;
 			managed_record(relid, &options);
 		}
+		restored_place_note_creation(uuid);
 		pin_note_creation(lake_table_key(&server, &options));
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))

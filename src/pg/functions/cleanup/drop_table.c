@@ -17,6 +17,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/needed_files.h"
@@ -427,6 +428,7 @@ drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
 
 	options_get_server(server->serverid, &options);
 	check_shared_changes(&options, &entry);
+	restored_place_check_entry(&options, catalog, table);
 	if (purge)
 		catalog_identity_check();
 	if (purge && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))

@@ -14,6 +14,7 @@
 
 #include "io/store.h"
 #include "pg/catalog/catalog_error.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/confine_table.h"
 #include "pg/cleanup/deletion_queue.h"
@@ -267,6 +268,8 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	options_get_server(server->serverid, &options);
 	check_file_privilege(catalog->store);
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		catalog_identity_check_write();
 	ownership_lock_adoption(open_metadata_file(server, table.location)->uuid);
 
 	/* The file may have been deleted while we waited. */
@@ -349,6 +352,8 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 					"In a file catalog, a namespace is a directory that is created along with its first table.");
 	name_space = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	check_namespace(name_space);
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		catalog_identity_check_write();
 	if (!PG_ARGISNULL(2))
 		properties = properties_from_json(PG_GETARG_DATUM(2), &count);
 	if (!catalog->ops->create_namespace(catalog, lake_current_arena(), name_space,

@@ -168,6 +168,21 @@ run_insert(PendingTable *table, const SqlText *sql, InsertStmt *insert, bool by_
 	return count;
 }
 
+/* Raises 55000 if the table has no partitions, of which a query could replace only some. */
+static void
+require_partitioning(const LakeRelation *relation)
+{
+	const LakeTable *table = relation->table;
+
+	if (partition_spec_is_unpartitioned(table->format->write_options(lake_current_arena(),
+																	 table)->spec))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot overwrite partitions of foreign table \"%s\" because it is not partitioned",
+					   relation->name),
+				errhint("Use lake.overwrite() to replace all rows, or those that satisfy a condition."));
+}
+
 /* Runs the statement as one snapshot, and returns the function's result. */
 static Datum
 overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool by_partition)
@@ -201,7 +216,10 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 				errdetail("Overwriting partitions requires the SELECT privilege on all partition columns."));
 	table = begin_log(relation);
 	if (by_partition)
+	{
+		require_partitioning(relation);
 		layout_check_partitioning(relation->relid, relation->table);
+	}
 	earlier_writes = table->users.started_writes;
 	result[2] = run_insert(table, sql, insert, by_partition);
 	pending_check_unsealed(table);

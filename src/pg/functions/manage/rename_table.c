@@ -14,6 +14,7 @@
 #include "catalogs/file_catalog.h"
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
+#include "pg/catalog/restored_place.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/functions/arguments.h"
@@ -88,6 +89,7 @@ rename_lake_table(Catalog *catalog, const LakeServerOptions *server, TableIdent 
 
 	registry_check_entry_name(from);
 	registry_check_entry_name(to);
+	restored_place_check_entry(server, catalog, from);
 
 	/* Reject the names that are invalid in a path. */
 	if (!catalog_has(catalog, CATALOG_WRITES_METADATA))
