@@ -201,6 +201,15 @@ def with_deltalake():
     write_deltalake(create("filtered"), data("10u"), mode="overwrite", predicate="id = 10")
     expect("filtered", 0, 0, "error", "10u 11y")
 
+    # A reload can be picked unless the rollback has brought back rows that it would have replaced.
+    for name, predicate, rows in (("apart", "id >= 11 and v in ('u', 'y')", "1a 2b 10x 11u"), ("overlapping", "id >= 10", None)):
+        table = create(name)
+        table.delete("id = 10")
+        write_deltalake(table, data("11u"), mode="overwrite", predicate=predicate)
+        db.execute("SELECT lake.rollback_to_snapshot(%s, 2)", [name])
+        found = attempt(name, f"cherrypick_snapshot('{name}', 4)")
+        check(f"a pick of an overwrite of {predicate}", found == rows if rows else "force" in found, found)
+
     create("unchanged").update({"v": "v"}, predicate="id >= 10")
     write_deltalake(create("reloaded"), data("10x 11y"), mode="overwrite", predicate="id >= 10")
     write_deltalake(create("replaced"), data("1a 2b 10x 11y"), mode="overwrite")

@@ -7,6 +7,7 @@
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_pick.h"
+#include "delta/write/overwrite_filter.h"
 
 const char *
 delta_newer_constraint(const DeltaTable *head, const DeltaTable *earlier)
@@ -96,11 +97,29 @@ check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
 }
 
 /*
+ * Returns a value of SUMMARY_READS for another engine's overwrite.  schema is NULL if the names in
+ * its predicate may mean other columns by now.
+ */
+static const char *
+describe_overwrite(LakeArena *arena, const LakeSchema *schema, LakeBytes parameters)
+{
+	LakeBytes	predicate = commit_info_member(parameters, "predicate");
+	ChangeRead	read = {.is_update = true, .isolation = CHANGE_SERIALIZABLE};
+	const ChangeSet changes = {.read_count = 1, .reads = &read};
+
+	if (schema == NULL || predicate.len == 0 || predicate.data[0] != '"')
+		return RECORDED_ANY_FILTER;
+	read.filter = overwrite_filter_parse(arena, schema,
+										 token_cstring(arena, predicate, "predicate"));
+	return recorded_reads_encode(arena, &changes, RECORDED_MAX_SIZE);
+}
+
+/*
  * Returns what a version's statements read, or NULL.  Other engines record only whether they
  * did.  That matters for an upsert that only inserted, since no removed row can show a conflict.
  */
 static const char *
-find_reads(LakeArena *arena, const CommitSummary *commit)
+find_reads(LakeArena *arena, const LakeSchema *schema, const CommitSummary *commit)
 {
 	LakeBytes	summary = commit_info_member(commit->info, DELTA_SUMMARY_MEMBER);
 	LakeBytes	parameters = commit_info_member(commit->info, "operationParameters");
@@ -111,9 +130,10 @@ find_reads(LakeArena *arena, const CommitSummary *commit)
 										  SUMMARY_READS).data;
 
 	/* An overwrite would also have removed rows that have arrived since. */
-	if (commit_info_member(summary, "replace-partitions").data != NULL ||
-		token_is(commit_info_member(parameters, "mode"), "\"Overwrite\""))
+	if (commit_info_member(summary, "replace-partitions").data != NULL)
 		return RECORDED_ANY_FILTER;
+	if (token_is(commit_info_member(parameters, "mode"), "\"Overwrite\""))
+		return describe_overwrite(arena, schema, parameters);
 	if (commit->changes_data && commit->adds_rows && !commit->removes_rows &&
 		(token_is(commit_info_member(commit->info, "isBlindAppend"), "false") ||
 		 token_is(commit_info_member(commit->info, "operation"), "\"MERGE\"")))
@@ -136,10 +156,13 @@ delta_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Delta cherry-pick");
 	const DeltaTable *head = delta_table(table);
+	const LakeSnapshot *base = table_find_snapshot(scratch, table, store, request->first_id - 1);
+	bool		keeps_schema = base != NULL && base->schema != NULL &&
+		lake_schema_equal(base->schema, table->schema);
 
 	plan->first_id = request->first_id;
 	plan->base_id = request->first_id - 1;
-	plan->has_base = table_find_snapshot(scratch, table, store, plan->base_id) != NULL;
+	plan->has_base = base != NULL;
 	lake_array_init(&plan->reads, arena);
 	if (request->first_id > request->source_id)
 	{
@@ -160,8 +183,13 @@ delta_plan_pick(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			plan->obstacle = lake_printf(arena,
 										 "Version %lld is a restore, revert or cherry-pick, whose "
 										 "rows come from another version.", (long long) id);
-		else if ((reads = find_reads(scratch, &commit)) != NULL)
-			lake_array_append(&plan->reads, lake_strdup(arena, reads));
+		else
+		{
+			keeps_schema = keeps_schema && !commit.changes_definition;
+			reads = find_reads(scratch, keeps_schema ? table->schema : NULL, &commit);
+			if (reads != NULL)
+				lake_array_append(&plan->reads, lake_strdup(arena, reads));
+		}
 		if (plan->obstacle == NULL && request->first_id == request->source_id &&
 			commit.adds_rows && !commit.removes_rows && accepts_files(scratch, store, head, id))
 			plan->method = PICK_FILES;
