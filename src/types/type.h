@@ -101,6 +101,13 @@ struct LakeField
 	bool		is_generated;
 	/* How often a change of type has rewritten its values but kept its id */
 	int32_t		conversions;
+
+	/*
+	 * The other fields that have held this column across changes of type.  A
+	 * file that has one of them instead of this one was not converted.
+	 */
+	int			replaced_count;
+	const int32_t *replaced_ids;
 	/* NULL, unless a scan has made up the field for a part of a variant */
 	const struct VariantPath *variant_path;
 };

@@ -576,6 +576,23 @@ map_field(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 		map_repeated(map, arena, schema, level);
 }
 
+/*
+ * Refuses a file that lacks a field because it has the values under the column's earlier type.
+ * Iceberg lets a writer commit such a file after the change of type, and it would read as null.
+ */
+static void
+check_converted(const FileSchema *schema, const LakeField *field)
+{
+	for (int i = 0; i < field->replaced_count; i++)
+	{
+		if (find_top_level(schema, field->replaced_ids[i]) >= 0)
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+							"Another engine has committed it after the change.  Undo that commit with lake.revert_snapshot() or a rollback, and repeat the write.",
+							"file was written before the change of type of column \"%s\"",
+							field->name);
+	}
+}
+
 bool
 column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 				   const LakeField *field)
@@ -586,7 +603,10 @@ column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	if (schema->ids == FILE_IDS_MAPPED && schema->mapping->is_inferred)
 		check_requested(schema, field, position);
 	if (position < 0)
+	{
+		check_converted(schema, field);
 		return false;
+	}
 	check_supported(arena, field);
 	source = schema->fields[position];
 	map_field(map, arena, schema, child_mapping(schema->mapping, source->name, source->field_id),

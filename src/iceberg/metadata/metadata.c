@@ -20,6 +20,7 @@
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/replaced_fields.h"
 #include "iceberg/metadata/schema_json.h"
 #include "iceberg/metadata/snapshot.h"
 #include "io/file.h"
@@ -363,6 +364,7 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 
 		table->table.name_mapping = name_mapping_parse(arena, json);
 	}
+	replaced_fields_mark(arena, table);
 	if (!iceberg_property_is_true(&table->table, PROPERTY_INFINITY))
 		return;
 	lake_fields_mark_infinity(table->table.schema->fields, table->table.schema->field_count);
