@@ -9,6 +9,9 @@
  *
  * A normalized filter has no NOT.  Replacing any part by "true" therefore only adds
  * conflicts, and we do that with whatever cannot be written or read.
+ *
+ * A summary outlives the rows that its commit has erased, in earlier metadata files and in a Delta
+ * log.  So only the start of a string is recorded, and its condition is widened to a range.
  */
 #include <string.h>
 
@@ -20,6 +23,9 @@
 #include "table/lineage/lineage.h"
 
 #define MAX_DEPTH	8
+
+/* How many characters of a string, or bytes of a binary value, may be recorded */
+#define MAX_PREFIX	4
 
 static const char *const op_names[] = {
 	[PREDICATE_TRUE] = "true",[PREDICATE_FALSE] = "false",[PREDICATE_AND] = "and",[PREDICATE_OR] =
@@ -33,15 +39,15 @@ static const char *const op_names[] = {
 
 /* ---- writing ---- */
 
-/* Appends a leaf with count of its values, or stops once out exceeds max_size. */
+/* Appends a leaf with count values, or stops once out exceeds max_size. */
 static void
-append_leaf(LakeBuffer *out, const Predicate *leaf, PredicateOp op, int first, int count,
-			size_t max_size)
+append_values(LakeBuffer *out, const Predicate *leaf, PredicateOp op, const LakeValue *values,
+			  int count, size_t max_size)
 {
 	buffer_printf(out, "['%s',%d", op_names[op], leaf->field_id);
-	for (int i = first; i < first + count && out->len <= max_size; i++)
+	for (int i = 0; i < count && out->len <= max_size; i++)
 	{
-		LakeBytes	bound = lake_value_to_bound(out->arena, leaf->type, &leaf->values[i]);
+		LakeBytes	bound = lake_value_to_bound(out->arena, leaf->type, &values[i]);
 
 		buffer_append_text(out, ",'");
 		for (size_t j = 0; j < bound.len && out->len <= max_size; j++)
@@ -51,6 +57,69 @@ append_leaf(LakeBuffer *out, const Predicate *leaf, PredicateOp op, int first, i
 	buffer_append_byte(out, ']');
 }
 
+/* May all values of a leaf be recorded in full? */
+static bool
+has_short_values(const Predicate *leaf)
+{
+	for (int i = 0; i < leaf->value_count; i++)
+	{
+		LakeBytes	value = leaf->values[i].bytes;
+
+		if ((leaf->type->kind == LAKE_STRING && text_code_points(value) > MAX_PREFIX) ||
+			(leaf->type->kind == LAKE_BINARY && value.len > MAX_PREFIX))
+			return false;
+	}
+	return true;
+}
+
+/* Appends a condition that admits at least all values up to one of a leaf, or all from it on. */
+static void
+append_limit(LakeBuffer *out, const Predicate *leaf, int index, bool is_upper, size_t max_size)
+{
+	LakeValue	limit;
+
+	if (lake_value_truncate_bound(out->arena, leaf->type, &leaf->values[index], MAX_PREFIX,
+								  is_upper, &limit))
+		append_values(out, leaf, is_upper ? PREDICATE_LE : PREDICATE_GE, &limit, 1, max_size);
+	else
+		buffer_append_text(out, "['true']");
+}
+
+/* Likewise for the range between two values of a leaf. */
+static void
+append_range(LakeBuffer *out, const Predicate *leaf, int first, int last, size_t max_size)
+{
+	buffer_append_text(out, "['and',");
+	append_limit(out, leaf, first, false, max_size);
+	buffer_append_byte(out, ',');
+	append_limit(out, leaf, last, true, max_size);
+	buffer_append_byte(out, ']');
+}
+
+/* Appends a leaf, or a wider condition if its values are too long to record. */
+static void
+append_leaf(LakeBuffer *out, const Predicate *leaf, size_t max_size)
+{
+	if (has_short_values(leaf))
+		append_values(out, leaf, leaf->op, leaf->values, leaf->value_count, max_size);
+	else if (leaf->op == PREDICATE_LT || leaf->op == PREDICATE_LE)
+		append_limit(out, leaf, 0, true, max_size);
+	else if (leaf->op == PREDICATE_GT || leaf->op == PREDICATE_GE)
+		append_limit(out, leaf, 0, false, max_size);
+	else if (leaf->op == PREDICATE_EQ || leaf->op == PREDICATE_IN)
+	{
+		buffer_append_text(out, "['or'");
+		for (int i = 0; i < leaf->value_count && out->len <= max_size; i++)
+		{
+			buffer_append_byte(out, ',');
+			append_range(out, leaf, i, i, max_size);
+		}
+		buffer_append_byte(out, ']');
+	}
+	else
+		buffer_append_text(out, "['true']");
+}
+
 /* If as_ranges is set, IN lists are reduced to their first and last values. */
 static void
 append_filter(LakeBuffer *out, const Predicate *filter, int depth, bool as_ranges, size_t max_size)
@@ -58,15 +127,9 @@ append_filter(LakeBuffer *out, const Predicate *filter, int depth, bool as_range
 	if (filter == NULL || depth == MAX_DEPTH || filter->op >= OP_COUNT)
 		buffer_append_text(out, "['true']");
 	else if (filter->op == PREDICATE_IN && as_ranges)
-	{
-		buffer_append_text(out, "['and',");
-		append_leaf(out, filter, PREDICATE_GE, 0, 1, max_size);
-		buffer_append_byte(out, ',');
-		append_leaf(out, filter, PREDICATE_LE, filter->value_count - 1, 1, max_size);
-		buffer_append_byte(out, ']');
-	}
+		append_range(out, filter, 0, filter->value_count - 1, max_size);
 	else if (filter->op >= PREDICATE_IS_NULL)
-		append_leaf(out, filter, filter->op, 0, filter->value_count, max_size);
+		append_leaf(out, filter, max_size);
 	else
 	{
 		buffer_printf(out, "['%s'", op_names[filter->op]);
