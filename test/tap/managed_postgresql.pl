@@ -114,6 +114,8 @@ primary(q{
 		y, y || '-01-01', y + 1 || '-01-01') FROM generate_series(2023, 2025) y \gexec
 	CREATE TABLE events_default PARTITION OF events DEFAULT;
 	INSERT INTO customers SELECT i, 'customer, "' || i || '"' FROM generate_series(0, 19) i;
+	ALTER TABLE customers ENABLE ROW LEVEL SECURITY;
+	CREATE POLICY by_tenant ON customers USING (id = current_setting('app.tenant', true)::int);
 	INSERT INTO events SELECT i, i % 10, make_date(2023 + i / 2 % 3, 1 + i % 12, 1), i
 		FROM generate_series(0, 99) i});
 $side->safe_psql('postgres', 'CREATE DATABASE shop');
@@ -131,7 +133,11 @@ $primary->safe_psql('shop', 'ALTER ROLE replicator REPLICATION');
 	is((run_command([ 'sh', '-c', next_step('pg_dump') ]))[1], '', 'the definitions are copied');
 }
 primary('CREATE SCHEMA test; CREATE TABLE test.archived (LIKE events)');
-run_live('CREATE SUBSCRIPTION');
+run('CREATE SUBSCRIPTION');
+ok(await($side, "SELECT state = 'subscription_failing' FROM lake.mirrors WHERE source = 'customers'::regclass"),
+	'the copy fails while a policy would hide rows');
+$primary->safe_psql('shop', 'ALTER ROLE replicator BYPASSRLS');
+write_rows();
 mirrors_match('the initial copy');
 
 await($side, "SELECT bool_and(state = 'active') FROM lake.mirrors");
