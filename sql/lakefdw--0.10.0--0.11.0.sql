@@ -9,6 +9,26 @@
 SET LOCAL search_path = pg_catalog, pg_temp;
 
 --
+-- Mirrors
+--
+
+-- Creates the first function that the old library lacks.  That library checks the version only
+-- after this script, by when PostgreSQL would have complained of a missing symbol.
+DO $$
+BEGIN
+  CREATE FUNCTION lake.abandon_mirror(rel regclass) RETURNS void
+    AS 'MODULE_PATHNAME', 'lakefdw_abandon_mirror'
+    LANGUAGE C VOLATILE PARALLEL UNSAFE;
+EXCEPTION WHEN undefined_function THEN
+  RAISE object_not_in_prerequisite_state USING
+    MESSAGE = 'version 0.11.0 of extension "lakefdw" is newer than the loaded library',
+    HINT = 'Restart the server, or reconnect if the library is not preloaded.';
+END
+$$;
+COMMENT ON FUNCTION lake.abandon_mirror(regclass) IS
+  'stops mirroring a table without writing its queued changes, and keeps the lake table';
+
+--
 -- Copies and restores
 --
 

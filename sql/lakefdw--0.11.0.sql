@@ -1594,6 +1594,12 @@ CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
 COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
+CREATE FUNCTION lake.abandon_mirror(rel regclass) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_abandon_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.abandon_mirror(regclass) IS
+  'stops mirroring a table without writing its queued changes, and keeps the lake table';
+
 CREATE FUNCTION lake.set_tiering(source regclass, "column" name = NULL,
     keep_local interval = NULL, keep_lake interval = NULL, reset text[] = '{}',
     transparent boolean = NULL, OUT rows_to_move bigint, OUT rows_to_delete bigint)

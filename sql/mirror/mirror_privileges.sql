@@ -566,7 +566,10 @@ SELECT lake.drop_mirror('bait');
 SELECT count(*) FROM second;
 BEGIN ISOLATION LEVEL REPEATABLE READ;
 DELETE FROM pay;
+SAVEPOINT queued;
 SELECT lake.drop_mirror('pay');
+ROLLBACK TO queued;
+SELECT lake.abandon_mirror('pay');
 COMMIT;
 
 RESET ROLE;

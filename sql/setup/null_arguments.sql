@@ -41,6 +41,7 @@ COPY (SELECT 6 AS id) TO :'file' (SERVER null_arguments);
 -- A call that succeeds, with its leading arguments
 CREATE TABLE calls (function text, arguments text[]);
 INSERT INTO calls VALUES
+  ('abandon_mirror', '{tiered}'),
   ('add_files', ARRAY['t', here('in/a.parquet')]),
   ('allow_directory', ARRAY['t', here('in')]),
   ('archive_partition', '{part, null_arguments}'),

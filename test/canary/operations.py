@@ -231,6 +231,7 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     "add_files('{t}', '" + WAREHOUSE + "/in.parquet')",
 )) + each("lake_part", HISTORY, WRITE, NEIGHBOR) + each("plain typed parted tiered shared", calls(
     "drop_mirror('{t}')",
+    "abandon_mirror('{t}')",
     """attach_mirror('{t}', '{t}_lake', 'at', (SELECT coalesce(max(tiering_boundary), '-infinity')
                      FROM lake.mirrors WHERE source = '{t}'::regclass))""",
     "set_tiering('{t}', 'at', '1 day')",

@@ -58,14 +58,15 @@ class Keyless(harness.LakeTest):
     def test_drop_during_outage(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         self.rest.inject(".", "reset", times=None)
-        self.db.run("SELECT lake.drop_mirror('t')")
-        self.assertRegex(self.db.connection.notices[-1], "lacks some changes")
+        self.assertFails("SELECT lake.drop_mirror('t')", "08006")
+        self.db.run("SELECT lake.abandon_mirror('t')")
+        self.assertEqual(self.db.run("SELECT FROM lake.mirrors WHERE source = 't'::regclass"), [])
 
     def test_last_refresh_waits_without_locking_source(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         application = self.connect()
         application.run("SET lock_timeout = '1ms'")
-        for id, sql, sqlstate in (5, "DROP TABLE t", "08006"), (6, "SELECT lake.drop_mirror('t')", None):
+        for id, sql, sqlstate in (5, "DROP TABLE t", "08006"), (6, "SELECT lake.drop_mirror('t')", "08006"):
             stalled = self.s3.stalled
             self.s3.inject(".", "hang", times=None)
             outcome = self.db.start(sql)

@@ -1,5 +1,5 @@
 /*
- * lake.mirror() and lake.drop_mirror().
+ * lake.mirror(), lake.drop_mirror() and lake.abandon_mirror().
  */
 #include "postgres.h"
 
@@ -30,6 +30,7 @@
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/util/audit.h"
 #include "pg/util/compat.h"
@@ -40,6 +41,7 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror);
 PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
+PG_FUNCTION_INFO_V1(lakefdw_abandon_mirror);
 
 /* lake.drop_mirror() does not apply a longer queue. */
 #define MAX_LAST_ENTRIES 1000000
@@ -217,15 +219,7 @@ mirror_revoke_grants(Oid target)
 			errhint("Grant them again to the roles that may see all rows."));
 }
 
-/* Warns that an error has kept the last refresh from writing all changes. */
-static void
-warn_of_lag(const ErrorData *error)
-{
-	ereport(WARNING,
-			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
-}
-
-/* Would a last refresh write to the lake?  It is not attempted if the previous one has failed. */
+/* Would a last refresh write to the lake? */
 static bool
 needs_lake(const Mirror *mirror)
 {
@@ -234,16 +228,12 @@ needs_lake(const Mirror *mirror)
 	PushActiveSnapshot(GetLatestSnapshot());
 	status = mirror_status_read(mirror->target, GetActiveSnapshot(), true);
 	PopActiveSnapshot();
-	return status != NULL && status->trouble.failures == 0 &&
-		(status->queued_rows > 0 || status->state.stale != NIL);
+	return status != NULL && (status->queued_rows > 0 || status->state.stale != NIL);
 }
 
 /*
  * lake_try callback: makes the last refresh of the Mirror arg, or raises an error that says why
- * not.
- *
- * The refresh must be short, because it locks the source exclusively.  It must not make COMMIT fail
- * either, because an outage of the lake is a reason to stop mirroring.
+ * not.  The refresh must be short, because it locks the source exclusively.
  */
 static void
 catch_up(void *arg)
@@ -265,27 +255,48 @@ catch_up(void *arg)
 	boundary_check_claimed(mirror);
 	if (status->queued_rows == 0 && status->state.stale == NIL)
 		return;
-	if (status->trouble.failures > 0)
-		obstacle = _("the last refresh has failed");
-	else if (status->copy_bytes > MIRROR_LONG_COPY_BYTES || status->queued_rows > MAX_LAST_ENTRIES)
+	if (status->copy_bytes > MIRROR_LONG_COPY_BYTES || status->queued_rows > MAX_LAST_ENTRIES)
 		obstacle = _("a refresh would lock the source for too long");
 	else if (IsolationUsesXactSnapshot())
 		obstacle = _("the isolation level is not READ COMMITTED");
 	if (obstacle != NULL)
-		ereport(ERROR, errmsg_internal("%s", obstacle));
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg_internal("%s", obstacle));
 	result = refresh_final(mirror, GetTransactionSnapshot());
 	if (result.rejection != NULL)
-		warn_of_lag(result.rejection);
+		ReThrowError(result.rejection);
 }
 
-/* Stops mirroring.  The foreign table remains, and is brought up to date if possible. */
-Datum
-lakefdw_drop_mirror(PG_FUNCTION_ARGS)
+/*
+ * Writes a mirror's queued changes before it ends, or raises an error.  A copy of the database only
+ * warns, since the lake table is the original's.
+ */
+static void
+write_last_changes(Mirror *mirror)
+{
+	const ErrorData *error = lake_try(catch_up, mirror);
+
+	if (error == NULL)
+		return;
+	if (mirror_may_write(mirror))
+		ereport(ERROR,
+				errcode(error->sqlerrcode),
+				errmsg("cannot write the last changes to mirror \"%s\"",
+					   get_rel_name(mirror->target)),
+				errdetail_internal("%s", error_text(error)),
+				errhint("Call lake.refresh_mirrors(), and try again.  To keep only the rows that the lake already has, call lake.abandon_mirror() instead."));
+	ereport(WARNING,
+			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
+}
+
+/* Stops mirroring.  The foreign table remains, and gets the queued changes if "writes" is set. */
+static Datum
+end_mirror(FunctionCallInfo fcinfo, const char *function, bool writes)
 {
 	Mirror	   *mirror;
-	const ErrorData *error;
 
-	change_check_command("lake.drop_mirror()");
+	change_check_command(function);
 	arguments_require(fcinfo, 1);
 	mirror_lock_own_table(PG_GETARG_OID(0), AccessShareLock);
 	if (mirror_is_restricted(PG_GETARG_OID(0)))
@@ -296,8 +307,8 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 		PG_RETURN_VOID();
 	}
 	mirror = mirror_of_argument(PG_GETARG_OID(0));
-	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
-		warn_of_lag(error);
+	if (writes && OidIsValid(mirror->queue))
+		write_last_changes(mirror);
 
 	/*
 	 * Read the definition again.  The source and its policies can change
@@ -311,4 +322,16 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 		check_enable_rls(mirror->source, InvalidOid, true) != RLS_NONE)
 		mirror_revoke_grants(mirror->target);
 	PG_RETURN_VOID();
+}
+
+Datum
+lakefdw_drop_mirror(PG_FUNCTION_ARGS)
+{
+	return end_mirror(fcinfo, "lake.drop_mirror()", true);
+}
+
+Datum
+lakefdw_abandon_mirror(PG_FUNCTION_ARGS)
+{
+	return end_mirror(fcinfo, "lake.abandon_mirror()", false);
 }

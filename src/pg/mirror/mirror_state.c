@@ -372,5 +372,5 @@ mirror_check_version(const LakeRelation *relation, const MirrorVersion *version)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("lake table of mirror \"%s\" is older than its cold rows", relation->name),
 				errdetail("It lacks a refresh after which rows were removed from the source."),
-				errhint("If the later snapshot still exists, return to it by calling lake.set_current_snapshot() on another foreign table for the same lake table.  Otherwise accept the loss with lake.drop_mirror()."));
+				errhint("If the later snapshot still exists, return to it by calling lake.set_current_snapshot() on another foreign table for the same lake table.  Otherwise accept the loss with lake.abandon_mirror()."));
 }

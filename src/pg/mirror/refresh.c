@@ -214,7 +214,7 @@ check_cold_rows(const Refresh *refresh, const LakeRelation *relation, const Mirr
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("lake table of mirror \"%s\" is newer than its last refresh",
 					   relation->name),
-				errhint("It keeps all of its rows.  Call lake.drop_mirror(), and then lake.attach_mirror()."));
+				errhint("It keeps all of its rows.  Call lake.abandon_mirror(), and then lake.attach_mirror()."));
 }
 
 /*

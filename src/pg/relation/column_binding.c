@@ -649,7 +649,7 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 				errmsg("lake table of mirror \"%s\" no longer has column \"%s\"",
 					   scope->relation_name, key.attribute),
 				errdetail("The column was dropped or converted by another engine, or after the backup that this database was restored from."),
-				errhint("Call lake.drop_mirror(), and read the cold rows through a new foreign table.  With the option as_of, it has the former columns."));
+				errhint("Call lake.abandon_mirror(), and read the cold rows through a new foreign table.  With the option as_of, it has the former columns."));
 	if (field == NULL)
 		field = binding_find_field(scope, &key, false);
 	field = field_to_read(scope, field, attribute);

@@ -116,7 +116,7 @@ throw_unwritten(const Mirror *mirror, const ErrorData *cause)
 			errdetail_internal("%s", detail),
 			mirror_has_cold_rows(mirror) ?
 			errhint("The mirror has the only copy of its cold rows.  Remove the cause, and try again.") :
-			errhint("Remove the cause, or drop the mirror first.  To keep only the rows that the lake already has, call lake.drop_mirror() first."));
+			errhint("Remove the cause, or drop the mirror first.  To keep only the rows that the lake already has, call lake.abandon_mirror() first."));
 }
 
 /* lake_try callback: probes the lake if the last refresh of a Mirror will have to write to it. */
