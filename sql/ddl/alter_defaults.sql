@@ -30,14 +30,14 @@ SELECT count(*) FROM every o, ONLY heap h WHERE to_jsonb(o) - 'id' = to_jsonb(h)
 SELECT DISTINCT jsonb_strip_nulls(to_jsonb(o) - 'id') FROM lake.at(NULL::every, ref => 'old') o;
 SELECT count(*) FROM lake.at(NULL::every, ref => 'old') WHERE t IS NULL AND (p).x IS NULL;
 SELECT _change_type, count(*), count(("row").n) FROM lake.changes(NULL::every, head('every', 'old')) GROUP BY 1 ORDER BY 1;
--- A rollback returns to the very snapshot, and adds none.
+-- A rollback fills the rows again, in one more snapshot.
 ALTER TABLE heap ALTER t DROP NOT NULL;
 SELECT current_snapshot_id = head('every', 'old') FROM lake.rollback_to_snapshot('every', head('every', 'old'));
 SELECT head('every') = head('every', 'old'), count(*) FROM lake.snapshots('every');
 SELECT count(*), count(t) FROM every;
 SELECT count(*) FROM heap WHERE t IS NULL;
 
--- All branches are filled.  Rows that return from an older snapshot are not.
+-- All branches are filled.
 CREATE FOREIGN TABLE t (id int) :new, "table" 't', properties '{"write.wap.enabled": "true",
   "write.delete.mode": "merge-on-read", "write.update.mode": "copy-on-write"}');
 INSERT INTO t VALUES (1), (2), (3);
@@ -84,7 +84,7 @@ SELECT head('r') AS deleted \gset
 ALTER TABLE r ADD c int NOT NULL DEFAULT 7;
 SELECT FROM lake.revert_snapshot('r', :deleted);
 
--- A rollback fails if a domain would reject the nulls of its rows, since no query could read them.
+-- A rollback also gives its rows the default of a domain.
 CREATE DOMAIN required AS int NOT NULL;
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 CREATE FOREIGN TABLE dom (id int) :new, "table" 'dom');

@@ -18,7 +18,7 @@ CREATE FUNCTION columns(name text) RETURNS text LANGUAGE sql RETURN (
     ' by ' || (definition(name)->>'partitionColumns')
   FROM jsonb_array_elements((definition(name)->>'schemaString')::jsonb->'fields') f);
 
--- Rows from before a NOT NULL column are null, so the constraint must go.  Nullable columns stay too.
+-- Rows from before a NOT NULL column without a default are null, so the constraint must go.  Nullable columns stay too.
 \set location :here '/t'
 CREATE FOREIGN TABLE t (id int, v text) SERVER delta_rollback OPTIONS (format 'delta', location :'location', create_if_missing 'true');
 INSERT INTO t VALUES (1, NULL);

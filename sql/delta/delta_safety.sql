@@ -14,7 +14,7 @@ BEGIN
 END $$;
 CREATE FUNCTION files(path text) RETURNS text[] LANGUAGE sql RETURN ARRAY(SELECT pg_ls_dir(here(path)) ORDER BY 1);
 
--- Rows from before ADD COLUMN are null in old versions, and when they return.
+-- Rows from before ADD COLUMN are null in old versions, and are filled when they return.
 SELECT create_delta('t', '(id int)');
 INSERT INTO t VALUES (1);
 INSERT INTO t VALUES (2);

@@ -211,7 +211,7 @@ SELECT merged('altered');
 ALTER TABLE altered DROP CONSTRAINT not_b, ALTER id TYPE text;
 SELECT merged('altered');
 
--- After a rollback, the rows lack such a default, so setting it is a change.
+-- A branch at an earlier snapshot lacks such a default, and can set it itself.
 CALL new('refilled', ', primary_key ''id''');
 SELECT head('refilled') AS before \gset
 ALTER TABLE refilled ADD d int DEFAULT 7;

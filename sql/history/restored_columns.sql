@@ -60,10 +60,8 @@ UPDATE k SET v = 21 WHERE id = 2;
 RESET lakefdw.branch;
 SELECT after('k', 'merge_branch(''k'', ''b'', force => true)');
 
--- A revert leaves the values that have been filled in since.
-SELECT FROM lake.set_current_snapshot('k', :compacted);
-UPDATE k SET note = 'filled';
-SELECT after('k', 'revert_snapshot(''k'', %s)', :'compacted');
+-- Returning to such a commit works together with the definition of that time.
+SELECT after('k', 'set_current_snapshot(''k'', %s, definition => true)', :'compacted');
 
 -- Dropping the newest column returns to an earlier schema.  Its default must not replace values.
 CREATE TABLE n (id int PRIMARY KEY, v int) USING iceberg;

@@ -4,8 +4,7 @@
 \i :srcdir/sql/include/delta.psql
 CREATE FUNCTION head(rel regclass) RETURNS bigint RETURN (SELECT snapshot_id FROM lake.refs(rel) WHERE name = 'main');
 
--- A rollback warns if a streaming writer's commit leaves main.  The hint has a random id.
-\set VERBOSITY terse
+-- A rollback keeps the newest position of each streaming job whose commits leave main.
 CALL make('s', 'id int');
 INSERT INTO s VALUES (0);
 INSERT INTO s VALUES (1);
@@ -15,18 +14,27 @@ SELECT head('s') AS flink \gset
 INSERT INTO s VALUES (3);
 SELECT head('s') AS kafka \gset
 INSERT INTO s VALUES (4);
-CALL edit('s', '{snapshots, 1, summary, spark.sql.streaming.epochId}', '"7"');
-CALL edit('s', '{snapshots, 2, summary, flink.max-committed-checkpoint-id}', '"7"');
-CALL edit('s', '{snapshots, 3, summary, kafka.connect.offsets.control.group}', '"{}"');
-SELECT 'quiet' FROM lake.rollback_to_snapshot('s', :kafka);
-SELECT 'warns' FROM lake.rollback_to_snapshot('s', :flink);
-SELECT 'warns' FROM lake.set_current_snapshot('s', :spark);
-SELECT 'warns' FROM lake.rollback_to_timestamp('s', (SELECT committed_at FROM lake.snapshots('s') WHERE snapshot_id = :spark));
 INSERT INTO s VALUES (5);
-SELECT head('s') AS sibling \gset
-SELECT 'quiet' FROM lake.set_current_snapshot('s', :kafka);
-SELECT 'warns' FROM lake.set_current_snapshot('s', :sibling);
-\set VERBOSITY default
+CREATE PROCEDURE mark(index int, entries jsonb) LANGUAGE plpgsql AS $$
+BEGIN
+  CALL edit('s', ARRAY['snapshots', index::text, 'summary'], (metadata('s') #> ARRAY['snapshots', index::text, 'summary']) || entries);
+END $$;
+CALL mark(1, '{"spark.sql.streaming.queryId": "q", "spark.sql.streaming.epochId": "7"}');
+CALL mark(2, '{"flink.job-id": "a", "flink.max-committed-checkpoint-id": "7"}');
+CALL mark(3, '{"kafka.connect.offsets.control.group": "{}"}');
+CALL mark(4, '{"flink.job-id": "b", "flink.max-committed-checkpoint-id": "1"}');
+CALL mark(5, '{"flink.job-id": "a", "flink.max-committed-checkpoint-id": "8"}');
+CREATE VIEW positions AS
+  SELECT ARRAY(SELECT id FROM s ORDER BY id), operation, jsonb_object_agg(key, value)
+  FROM lake.ancestors_of('s') WITH ORDINALITY JOIN lake.snapshots('s') USING (snapshot_id), jsonb_each(summary)
+  WHERE key ~ '^(spark|flink|kafka)' GROUP BY ordinality, operation ORDER BY ordinality;
+SELECT current_snapshot_id AS result FROM lake.rollback_to_snapshot('s', :flink) \gset
+SELECT :result = head('s');
+TABLE positions;
+SELECT FROM lake.rollback_to_timestamp('s', (SELECT committed_at FROM lake.snapshots('s') WHERE snapshot_id = :spark));
+TABLE positions;
+SELECT FROM lake.cherrypick_snapshot('s', :kafka);
+SELECT ARRAY(SELECT id FROM s ORDER BY id);
 
 -- A commit that moved rows from a heap partition cannot be reverted.
 CREATE TABLE parent (id int, p int) PARTITION BY LIST (p);
@@ -45,10 +53,12 @@ SELECT head('ice') AS loaded \gset
 UPDATE parent SET p = 1 WHERE id = 1;
 SELECT head('ice') AS moved \gset
 SELECT try_revert('ice');
--- Nor can its cherry-pick, or a range that includes it.
-\set VERBOSITY terse
-SELECT FROM lake.rollback_to_snapshot('ice', :loaded);
+-- Nor can it be rolled back, unless the caller saves the rows and sets the snapshot.
+SELECT try(format('SELECT lake.rollback_to_snapshot(''ice'', %s)', :loaded));
+\set VERBOSITY sqlstate
+SELECT FROM lake.set_current_snapshot('ice', :loaded);
 \set VERBOSITY default
+-- Its cherry-pick cannot be reverted either, nor can a range that includes it.
 INSERT INTO parent VALUES (11, 1);
 SELECT FROM lake.cherrypick_snapshot('ice', :moved);
 SELECT try_revert('ice');
@@ -76,7 +86,8 @@ INSERT INTO parent VALUES (14, 3);
 SELECT try_revert('d');
 \set VERBOSITY sqlstate
 SELECT 'quiet' FROM lake.rollback_to_snapshot('d', 1);
-SELECT 'warns' FROM lake.rollback_to_snapshot('d', 0);
+SELECT 'fails' FROM lake.rollback_to_snapshot('d', 0);
+SELECT 'warns' FROM lake.set_current_snapshot('d', 0);
 \set VERBOSITY default
 
 -- Leaving a lake partition takes DELETE and INSERT, which can be reverted together.

@@ -135,6 +135,10 @@ typedef struct ChangeIntent
 	 * are listed as removed, and a concurrently added one is a conflict.
 	 */
 	bool		replaces_partitions;
+
+	/* Further entries for the summary */
+	int			summary_count;
+	const KeyValue *summary;
 } ChangeIntent;
 
 /* Do the changes come from the table's history, and not from statements? */

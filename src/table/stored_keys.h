@@ -129,6 +129,9 @@
 /* The entry of a snapshot's summary with the number of the refresh that wrote it */
 #define SUMMARY_MIRROR_REFRESH "lakefdw.mirror-refresh"
 
+/* Present in the commit that fills the newer columns of the rows that a rollback has restored */
+#define SUMMARY_REFILLED "lakefdw.refilled"
+
 /* Present if an UPDATE or MERGE has moved some of the added rows from a heap partition. */
 #define SUMMARY_MOVED_FROM_HEAP "lakefdw.moved-from-heap"
 

@@ -257,12 +257,13 @@ discard_attempt(LakeCommit *commit)
 	discard_lists(commit);
 }
 
-/* Do the changes, which may be NULL, add or remove any file? */
+/* Do the changes, which may be NULL, add or remove any file, or have summary entries to record? */
 static bool
-changes_files(const ChangeSet *changes)
+needs_snapshot(const ChangeSet *changes)
 {
 	return changes != NULL && (changes->added_count > 0 ||
 							   changes->removed_count > 0 ||
+							   changes->intent.summary_count > 0 ||
 							   changes->removes_all);
 }
 
@@ -272,7 +273,7 @@ build_changes(LakeCommit *commit)
 {
 	const Conflict *conflict = find_branch(commit);
 
-	if (conflict != NULL || !changes_files(commit->changes))
+	if (conflict != NULL || !needs_snapshot(commit->changes))
 		return conflict;
 
 	/* Validation depends on the branch even if the commit does not move it. */

@@ -388,7 +388,8 @@ commit_snapshot_build(LakeCommit *commit)
 		summary_add_file(commit->summary, commit->changes->added[i]);
 	buffer_init(&rows, commit->scratch);
 	conflict = collect_manifests(commit, &rows);
-	if (conflict == NULL && !summary_is_empty(commit->summary))
+	if (conflict == NULL &&
+		(!summary_is_empty(commit->summary) || commit->changes->intent.summary_count > 0))
 		write_snapshot(commit, &rows, commit->changes->rewrite != NULL ? "replace" :
 					   summary_operation(commit->summary));
 	return conflict;

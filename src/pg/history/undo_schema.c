@@ -747,9 +747,9 @@ apply_rollback(const SchemaUndo *undo, const UndoneTable *table)
 	TableOutcome outcome = outcome_unchanged(relation);
 	const DefinitionRollback *definition = plan_definition(undo, table, relation);
 
-	outcome.current_id = undo->with_definitions ?
-		rollback_with_definition(relation, table->start_id, definition) :
-		rollback_main(relation, table->start_id);
+	outcome.current_id = rollback_main(relation, table->start_id, definition);
+	if (!undo->with_definitions && table->start_id != -1)
+		restore_report_dropped_columns(relation, table->start_id, "rollback");
 	if (definition != NULL)
 		outcome.detail = "Restored the definition.";
 	outcome.added = outcome.removed = -1;

@@ -80,7 +80,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 	return recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
-/* The room in a summary, besides two entries for each range of commits */
+/* The room in a summary, besides the intent's entries and two for each range of commits */
 #define MAX_SUMMARY_ENTRIES 21
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
@@ -109,8 +109,9 @@ add_ranges(KeyValue *pairs, int *count, const char *first_key, const char *last_
 static const KeyValue *
 make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 {
-	int			capacity = MAX_SUMMARY_ENTRIES +
-		(changes == NULL ? 0 : 2 * (changes->intent.reverted.count + changes->intent.picked.count));
+	const ChangeIntent *intent = changes == NULL ? &(ChangeIntent) {0} : &changes->intent;
+	int			capacity = MAX_SUMMARY_ENTRIES + intent->summary_count +
+		2 * (intent->reverted.count + intent->picked.count);
 	KeyValue   *pairs = palloc_array(KeyValue, capacity);
 	const char *branch = table->wap_id == NULL ? table->branch : "";
 
@@ -143,6 +144,8 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));
 	add_entry(pairs, count, "wap.id", table->wap_id == NULL ? NULL : name_to_lake(table->wap_id));
 	add_entry(pairs, count, table->replica_mark.key, table->replica_mark.value);
+	for (int i = 0; i < intent->summary_count; i++)
+		add_entry(pairs, count, pstrdup(intent->summary[i].key), pstrdup(intent->summary[i].value));
 	Assert(*count < capacity);
 	return pairs;
 }

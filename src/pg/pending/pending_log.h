@@ -40,8 +40,8 @@ extern PendingRead *pending_add_read(PendingTable *table, PendingUse use,
 extern void pending_add_lock(PendingTable *table, const char *branch, const Predicate *rows);
 
 /*
- * Makes the log a revert or a partition overwrite.  intent is copied.  The log
- * must hold no unrelated changes, and the caller must end it with
+ * Makes the log a revert or a partition overwrite.  intent is copied, but its summary is borrowed.
+ * The log must hold no unrelated changes, and the caller must end it with
  * pending_end_log() before anything else uses it.
  */
 extern void pending_set_intent(PendingTable *table, const ChangeIntent *intent);

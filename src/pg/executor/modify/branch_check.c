@@ -201,11 +201,12 @@ check_conversions(const BranchCheck *check, const LakeSchema *old)
  * schema only in some formats, and only if the current one cannot read the earlier files.
  */
 static void
-check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *table)
+check_columns(const BranchCheck *check, const LakeTable *table)
 {
 	const LakeRelation *relation = check->relation;
-	bool		is_restored = !lake_schema_equal(relation->table->schema, table->schema);
 
+	if (lake_schema_equal(relation->table->schema, table->schema))
+		return;
 	for (int i = 0; i < RelationGetNumberOfAttributes(check->rel); i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(check->rel), i);
@@ -214,15 +215,6 @@ check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *
 		if (column->attisdropped || compat_is_virtual_generated(column))
 			continue;
 		field = find_column_field(relation, table, column);
-		if (column->attgenerated && field != NULL && field->initial_default == NULL &&
-			lake_schema_find_id(old, field->id) == NULL && !is_copy(check))
-			ereport(WARNING,
-					errmsg("column \"%s\" of foreign table \"%s\" is null in the restored rows",
-						   NameStr(column->attname), relation->name),
-					errdetail("The rows were written before the column was added."),
-					errhint("Fill the column with UPDATE."));
-		if (!is_restored)
-			continue;
 		if (field == NULL || !typemap_is_readable(field->type, column->atttypid, column->atttypmod))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -233,11 +225,10 @@ check_columns(const BranchCheck *check, const LakeSchema *old, const LakeTable *
 		(void) column_converter_create(CurrentMemoryContext, field->type, column->atttypid,
 									   column->atttypmod, NameStr(column->attname));
 	}
-	if (is_restored)
-		ereport(NOTICE,
-				errmsg("the lake table of foreign table \"%s\" now has the schema of snapshot " INT64_FORMAT,
-					   relation->name, check->source_id),
-				errhint("Call lake.sync_table() to update the foreign table."));
+	ereport(NOTICE,
+			errmsg("the lake table of foreign table \"%s\" now has the schema of snapshot " INT64_FORMAT,
+				   relation->name, check->source_id),
+			errhint("Call lake.sync_table() to update the foreign table."));
 }
 
 /*
@@ -292,7 +283,7 @@ check_schema(const BranchCheck *check)
 
 	check_conversions(check, old);
 	after = open_result(check, false);
-	check_columns(check, old, after->table);
+	check_columns(check, after->table);
 
 	/* The writer of copied rows has the current schema. */
 	if (is_copy(check) || format_stages_rows(after->table->format))

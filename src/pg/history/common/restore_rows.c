@@ -3,7 +3,7 @@
  *
  * Rollback, revert and cherry-pick share these steps: moving a ref and validating the rows that it
  * gains, finding fields whose old values can no longer be read, and telling the user about columns
- * that have been added or dropped since the snapshot.
+ * that have been dropped since the snapshot.
  */
 #include "postgres.h"
 
@@ -13,9 +13,9 @@
 
 #include "pg/cleanup/past_definitions.h"
 #include "pg/executor/modify/branch_check.h"
+#include "pg/history/common/refill.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
-#include "pg/history/merge/fill_values.h"
 #include "pg/history/merge/revert_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
@@ -82,6 +82,21 @@ restore_require_chain(const LakeRelation *relation, const char *function)
 				errhint("Use lake.rollback_to_snapshot() to return to an earlier version."));
 }
 
+/*
+ * Fills the newer columns of the rows that main has just got from a snapshot.  "relation" is the
+ * table as it was before.  Returns the id of the new commit, or -1 if none is needed.
+ */
+static int64
+fill_newer_columns(const LakeRelation *relation, int64 snapshot_id)
+{
+	const Bitmapset *field_ids = refill_find_fields(relation, snapshot_id);
+
+	/* branch_check() refuses rows from across a conversion. */
+	if (field_ids == NULL || restore_find_converted_field(relation, snapshot_id) != NULL)
+		return -1;
+	return refill_main(relation->relid, field_ids);
+}
+
 int64
 restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 {
@@ -89,6 +104,7 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 		strcmp(change->ref, "main") == 0;
 	bool		has_moved;
 	int64		result;
+	int64		filled_id = -1;
 
 	if (format_stages_rows(relation->table->format) && moves_main && change->snapshot_id != -1)
 	{
@@ -98,12 +114,16 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 	result = history_change_add(relation, change, &has_moved);
 	if (!has_moved || change->is_tag || change->snapshot_id == -1)
 		return result;
+	if (strcmp(change->ref, "main") == 0)
+	{
+		if (change->kind != HISTORY_CHERRYPICK)
+			unseen_fields_check(relation, change->snapshot_id);
+		filled_id = fill_newer_columns(relation, change->snapshot_id);
+	}
 	branch_check(relation, change->ref,
 				 change->kind == HISTORY_CHERRYPICK ? ENTRY_PICKED_FILES : ENTRY_SNAPSHOT,
 				 change->snapshot_id);
-	if (change->kind != HISTORY_CHERRYPICK)
-		unseen_fields_warn(relation, change->snapshot_id);
-	return result;
+	return filled_id != -1 ? filled_id : result;
 }
 
 /*
@@ -230,39 +250,6 @@ latest_schema(const LakeRelation *relation)
 	const PendingTable *pending = pending_find(relation);
 
 	return (pending != NULL ? pending->relation : relation)->table->schema;
-}
-
-/*
- * Warns of the columns that ADD COLUMN has filled since the snapshot.  A rollback copies no rows,
- * so it cannot fill them again.  Generated columns are left to branch_check().
- */
-void
-restore_report_filled_columns(const LakeRelation *relation, int64 snapshot_id)
-{
-	const LakeSchema *current = latest_schema(relation);
-	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
-	StringInfo	names = makeStringInfo();
-
-	for (int i = 0; i < current->field_count; i++)
-	{
-		const LakeField *field = &current->fields[i];
-		AttrNumber	attnum;
-
-		if (lake_schema_find_id(old, field->id) != NULL || !fill_was_written(relation, field))
-			continue;
-		attnum = get_attnum(relation->relid, name_from_lake(field->name));
-		if (attnum > 0 && get_attgenerated(relation->relid, attnum) == '\0')
-			appendStringInfo(names, "%s\"%s\"", names->len > 0 ? ", " : "",
-							 name_from_lake(field->name));
-	}
-	if (names->len > 0)
-		ereport(WARNING,
-				errmsg("restored rows of foreign table \"%s\" lack the defaults of newer columns",
-					   relation->name),
-				errdetail("They are null in %s.", names->data),
-				errhint("Fill them with UPDATE, or use lake.revert_snapshot() instead.%s",
-						past_definitions_uuid(relation->relid) == NULL ? "" :
-						"  To drop those columns, roll back with definition => true."));
 }
 
 void

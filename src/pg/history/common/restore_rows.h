@@ -12,7 +12,8 @@
 /*
  * Adds a change of a ref to the transaction, as history_change_add() does, and returns the
  * resulting snapshot id.  If a branch has moved, validates its rows, and raises the errors of
- * branch_check().  In a format that stages its rows, a rollback of main writes the old rows again.
+ * branch_check().  If that is main, a further commit may first fill its newer columns.
+ * In a format that stages its rows, a rollback of main writes the old rows again.
  */
 extern int64 restore_change_add(const LakeRelation *relation, const HistoryChange *change);
 
@@ -56,9 +57,6 @@ extern ConflictAction restore_conflict_action(FunctionCallInfo fcinfo, int argum
 /* Returns the history of head_id from revert_path_read(), in the current memory context. */
 extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id,
 									 HistoryPeriod period);
-
-/* After a rollback, warns of the columns that ADD COLUMN has filled since the snapshot. */
-extern void restore_report_filled_columns(const LakeRelation *relation, int64 snapshot_id);
 
 /* After a "rollback" or "revert", sends a notice if the table lacks columns of the snapshot. */
 extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id,

@@ -137,7 +137,7 @@ unseen_fields_find(const LakeRelation *relation, const LineageStep *runs, size_t
 }
 
 void
-unseen_fields_warn(const LakeRelation *relation, int64 snapshot_id)
+unseen_fields_check(const LakeRelation *relation, int64 snapshot_id)
 {
 	const LakeSchema *schema = relation->table->schema;
 	StringInfo	names = makeStringInfo();
@@ -149,11 +149,11 @@ unseen_fields_warn(const LakeRelation *relation, int64 snapshot_id)
 							 name_from_lake(schema->fields[i].name));
 	}
 	if (names->len > 0)
-		ereport(WARNING,
-				errmsg("restored rows of foreign table \"%s\" are from a time when columns were dropped",
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot return foreign table \"%s\" to a time when columns were dropped",
 					   relation->name),
 				errdetail("The rows that were written or compacted then have no values in %s.",
 						  names->data),
-				errhint("To keep the values, return to the previous snapshot, and apply the later "
-						"commits with lake.cherrypick_snapshot()."));
+				errhint("To keep the values, apply the commits of that time with lake.cherrypick_snapshot().  To drop those columns again, pass definition => true to lake.set_current_snapshot()."));
 }

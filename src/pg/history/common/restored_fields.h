@@ -29,7 +29,7 @@ extern bool field_was_dropped(const LakeRelation *relation, int64 snapshot_id,
 extern UnseenFields unseen_fields_find(const LakeRelation *relation, const LineageStep *runs,
 									   size_t count);
 
-/* After a branch has been set to a snapshot, warns of the fields that were dropped at that time. */
-extern void unseen_fields_warn(const LakeRelation *relation, int64 snapshot_id);
+/* Raises 55000 if a snapshot for main is from a time when a present field was dropped. */
+extern void unseen_fields_check(const LakeRelation *relation, int64 snapshot_id);
 
 #endif							/* LAKE_RESTORED_FIELDS_H */

@@ -210,9 +210,24 @@ find_goal(void *arg)
 	identity_restore(&caller);
 }
 
+/* Raises 42501 unless a role may advance a sequence that is behind the ids of a column. */
+static void
+check_may_advance(Oid sequence, Form_pg_attribute column, Oid role)
+{
+	if (pg_class_aclcheck(sequence, role, ACL_UPDATE) != ACLCHECK_OK)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to advance sequence \"%s\"", get_rel_name(sequence)),
+				errdetail("It would repeat the restored values of column \"%s\".",
+						  NameStr(column->attname)),
+				errhint("Grant role \"%s\" the UPDATE privilege on the sequence.",
+						GetUserNameFromId(role, false)));
+}
+
 /*
- * Advances one column's sequence past its ids, if the privileges allow that.  Returns a DETAIL if
- * ids might still be repeated, or else NULL.  A sequence that cycles is left alone.
+ * Advances one column's sequence past its ids, or raises the error of check_may_advance().  Returns
+ * a DETAIL if ids might still be repeated, or else NULL.
+ * A sequence that cycles is left alone.
  */
 static const char *
 cover_column(Oid relid, Form_pg_attribute column, Oid sequence, int64 previous_id)
@@ -239,12 +254,10 @@ cover_column(Oid relid, Form_pg_attribute column, Oid sequence, int64 previous_i
 		problem = "Advancing it past the last of them would nearly exhaust it.";
 	if (search.goal <= sequence_position(sequence))
 		return problem;
-	if (!may_update)
-		return "Advancing it requires the UPDATE privilege on it.";
+	check_may_advance(sequence, column, GetUserId());
 
 	/* A default can name any sequence, which its author could thus exhaust. */
-	if (pg_class_aclcheck(sequence, relation_owner(relid), ACL_UPDATE) != ACLCHECK_OK)
-		return "The owner of the table lacks the UPDATE privilege on it.";
+	check_may_advance(sequence, column, relation_owner(relid));
 	if (previous_id != -1 && definition_read_sequence(sequence)->is_called)
 		ereport(WARNING,
 				errmsg("sequence \"%s\" may have issued restored values of column \"%s\" again",

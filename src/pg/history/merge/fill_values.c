@@ -5,8 +5,9 @@
  * of all branches.  A merge must read older snapshots as if they had the value too, or else every
  * row would appear to have changed on both sides.
  *
- * That would be wrong if one side has returned to an earlier snapshot since.  Its rows then
- * really are null, and an UPDATE that fills them would be lost.
+ * That would be wrong if one side has returned to an earlier snapshot since without being filled
+ * again, as a new branch or another engine's rollback can.  Its rows then really are null, and an
+ * UPDATE that fills them would be lost.
  */
 #include "postgres.h"
 
@@ -30,12 +31,20 @@ read_path(const LakeRelation *relation, int64 head_id, int64 base_id)
 							period);
 }
 
+/* Does the schema of a retained snapshot have this field? */
+static bool
+has_field(const LakeRelation *relation, int64 snapshot_id, int32 field_id)
+{
+	return lake_schema_find_id(relation_snapshot_schema(relation, snapshot_id), field_id) != NULL;
+}
+
 /*
- * Does a snapshot descend from a commit that the transaction xid has made, and that has not been
- * rolled back?  The history is read back to base_id.
+ * Does a snapshot descend from a commit that has filled a field, and that has not been rolled back?
+ * That is a commit of the transaction xid, or of refill.c.  The history is read back to base_id.
  */
 static bool
-descends_from(const LakeRelation *relation, int64 snapshot_id, int64 base_id, const char *xid)
+descends_from(const LakeRelation *relation, int64 snapshot_id, int64 base_id, int32 field_id,
+			  const char *xid)
 {
 	const RevertPath *path = read_path(relation, snapshot_id, base_id);
 
@@ -46,17 +55,13 @@ descends_from(const LakeRelation *relation, int64 snapshot_id, int64 base_id, co
 
 		if (strings_equal(snapshot_summary_value(info, SUMMARY_XID), xid))
 			return true;
+		if (snapshot_summary_value(info, SUMMARY_REFILLED) != NULL &&
+			has_field(relation, info->id, field_id))
+			return true;
 		if (snapshot_summary_id(info, SUMMARY_RESTORED_ID, &restored_id))
 			i = Min(i, revert_path_find(path, restored_id) + 1);
 	}
 	return false;
-}
-
-/* Does the schema of a retained snapshot have this field? */
-static bool
-has_field(const LakeRelation *relation, int64 snapshot_id, int32 field_id)
-{
-	return lake_schema_find_id(relation_snapshot_schema(relation, snapshot_id), field_id) != NULL;
 }
 
 /* Returns the parsed PROPERTY_FILL_VALUE of a field, or NULL if the table has none. */
@@ -111,7 +116,7 @@ was_empty_before(const LakeRelation *relation, int64 base_id, int32 field_id)
 static bool
 has_been_filled(const LakeRelation *relation, int64 base_id, int32 field_id, const char *xid)
 {
-	return descends_from(relation, relation->snapshot->id, base_id, xid) ||
+	return descends_from(relation, relation->snapshot->id, base_id, field_id, xid) ||
 		was_empty_before(relation, base_id, field_id);
 }
 
@@ -141,6 +146,18 @@ fill_was_written(const LakeRelation *relation, const LakeField *field)
 }
 
 bool
+fill_has_reached(const LakeRelation *relation, int64 snapshot_id, const LakeField *field)
+{
+	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
+	LakeJson   *record = find_record(relation, field->id);
+	LakeRelation version = *relation;
+
+	version.snapshot = relation_resolve(relation, &selector).snapshot;
+	return record == NULL ||
+		has_been_filled(&version, -1, field->id, json_get_string(record, "xid"));
+}
+
+bool
 fill_value_varies(const LakeRelation *relation, const LakeField *field)
 {
 	return fill_was_written(relation, field) && find_fill(relation, field->id) == NULL;
@@ -166,7 +183,8 @@ fill_values_apply(const LakeRelation *target, const LakeSchema *schema, int64 ba
 			continue;
 
 		/* A source that has the field must have been filled too. */
-		if (has_field(target, source_id, id) && !descends_from(target, source_id, base_id, xid))
+		if (has_field(target, source_id, id) &&
+			!descends_from(target, source_id, base_id, id, xid))
 			continue;
 		if (copy == NULL)
 			copy = lake_schema_copy(arena, schema);

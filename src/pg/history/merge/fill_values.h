@@ -25,6 +25,10 @@ extern LakeJson *fill_value_of(const LakeRelation *relation, const LakeField *fi
 /* Is it known that ADD COLUMN has written values of the field into the rows? */
 extern bool fill_was_written(const LakeRelation *relation, const LakeField *field);
 
+/* Have those values been written into the rows of a retained snapshot that has the field? */
+extern bool fill_has_reached(const LakeRelation *relation, int64 snapshot_id,
+							 const LakeField *field);
+
 /* Has ADD COLUMN filled the field without recording one value for all rows? */
 extern bool fill_value_varies(const LakeRelation *relation, const LakeField *field);
 

@@ -18,9 +18,9 @@
 #include "pg/history/common/restored_fields.h"
 #include "pg/history/common/restored_ids.h"
 #include "pg/history/common/whole_commits.h"
+#include "pg/history/rollback/discarded_commits.h"
 #include "pg/history/rollback/restore_definition.h"
 #include "pg/history/rollback/rollback.h"
-#include "pg/history/rollback/rollback_warnings.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
@@ -74,29 +74,29 @@ move_head(const LakeRelation *relation, int64 snapshot_id)
 	return snapshot_id == -1 && change.seen_id == -1 ? -1 : restore_change_add(relation, &change);
 }
 
-int64
-rollback_main(const LakeRelation *relation, int64 snapshot_id)
+/*
+ * Moves main, and restores a definition unless that is NULL.  Returns the new head.  is_forced
+ * accepts the loss of rows that have come from a heap partition.
+ */
+static int64
+roll_back(const LakeRelation *relation, int64 snapshot_id, const DefinitionRollback *definition,
+		  bool is_forced)
 {
-	int64		result = move_head(relation, snapshot_id);
+	DiscardedCommits discarded = discarded_commits_find(relation, snapshot_id);
+	int64		head_id;
 
-	if (snapshot_id != -1)
-	{
-		restore_report_filled_columns(relation, snapshot_id);
-		restore_report_dropped_columns(relation, snapshot_id, "rollback");
-	}
-	rollback_warn(relation, inspect_current_id(relation->table), snapshot_id);
-	return result;
+	discarded_commits_check(relation, &discarded, snapshot_id, is_forced);
+	if (definition != NULL)
+		head_id = definition_rollback_apply(definition, snapshot_id, move_head);
+	else
+		head_id = move_head(relation, snapshot_id);
+	return discarded_commits_keep_positions(relation->relid, &discarded, head_id);
 }
 
 int64
-rollback_with_definition(const LakeRelation *relation, int64 snapshot_id,
-						 const DefinitionRollback *definition)
+rollback_main(const LakeRelation *relation, int64 snapshot_id, const DefinitionRollback *definition)
 {
-	int64		result = definition == NULL ? move_head(relation, snapshot_id) :
-		definition_rollback_apply(definition, snapshot_id, move_head);
-
-	rollback_warn(relation, inspect_current_id(relation->table), snapshot_id);
-	return result;
+	return roll_back(relation, snapshot_id, definition, false);
 }
 
 /* Has the SQL function been called with definition => true?  Some lack that argument. */
@@ -124,17 +124,17 @@ open_table(FunctionCallInfo fcinfo, const char *function)
  * sequences past the restored rows.  Returns a row of the previous and new snapshot IDs.
  */
 static Datum
-move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
+move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id, bool is_forced)
 {
 	int64		ids[2] = {inspect_current_id(relation->table)};
+	const DefinitionRollback *definition = NULL;
 	LakeSelector selector;
 
 	if (wants_definition(fcinfo) && version_from_arguments(fcinfo, NULL, &selector))
-		ids[1] = rollback_with_definition(relation, snapshot_id,
-										  definition_rollback_plan(relation, &selector,
-																   snapshot_id));
-	else
-		ids[1] = rollback_main(relation, snapshot_id);
+		definition = definition_rollback_plan(relation, &selector, snapshot_id);
+	ids[1] = roll_back(relation, snapshot_id, definition, is_forced);
+	if (!wants_definition(fcinfo) && snapshot_id != -1)
+		restore_report_dropped_columns(relation, snapshot_id, "rollback");
 	sequences_cover_rows(relation->relid, ids[0]);
 	return change_result(fcinfo, ids, 2);
 }
@@ -159,7 +159,7 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 	/* A time has been resolved to a version that main really had. */
 	if (version_from_arguments(fcinfo, NULL, &selector) && selector.kind != LAKE_SELECT_TIME)
 		snapshot_id = whole_commits_rollback_target(relation, snapshot_id);
-	return move_main(fcinfo, relation, snapshot_id);
+	return move_main(fcinfo, relation, snapshot_id, false);
 }
 
 /*
@@ -222,7 +222,7 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 				errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
 					   change_table_name(relation), timestamptz_to_str(time)),
 				errhint("Use lake.ancestors_of() to list the ancestors."));
-	return move_main(fcinfo, relation, whole_commits_rollback_target(relation, snapshot_id));
+	return move_main(fcinfo, relation, whole_commits_rollback_target(relation, snapshot_id), false);
 }
 
 /* lake.set_current_snapshot(): points main at any snapshot. */
@@ -231,7 +231,7 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = open_table(fcinfo, "lake.set_current_snapshot()");
 
-	return move_main(fcinfo, relation, inspect_rollback_target(fcinfo, relation));
+	return move_main(fcinfo, relation, inspect_rollback_target(fcinfo, relation), true);
 }
 
 /* ---- fast-forward ---- */

@@ -7,16 +7,11 @@
 #include "pg/history/rollback/restore_definition.h"
 
 /*
- * Points main at a snapshot, or empties it for -1, and returns its new head.  The relation comes
- * from history_open().  Raises the errors of restore_change_add().
+ * Points main at a snapshot, or empties it for -1, and returns its new head.  Also restores a
+ * definition from definition_rollback_plan(), unless that is NULL.  The relation comes from
+ * history_open().  Raises the errors of restore_change_add() and discarded_commits_check().
  */
-extern int64 rollback_main(const LakeRelation *relation, int64 snapshot_id);
-
-/*
- * Like rollback_main(), but also restores a definition from definition_rollback_plan(), unless that
- * is NULL.  Does not report added and dropped columns.
- */
-extern int64 rollback_with_definition(const LakeRelation *relation, int64 snapshot_id,
-									  const DefinitionRollback *definition);
+extern int64 rollback_main(const LakeRelation *relation, int64 snapshot_id,
+						   const DefinitionRollback *definition);
 
 #endif							/* LAKE_ROLLBACK_H */

@@ -1,0 +1,22 @@
+/*
+ * Filling the newer columns of rows that return to main.
+ */
+#ifndef LAKE_REFILL_H
+#define LAKE_REFILL_H
+
+#include "pg/relation/relation.h"
+
+/*
+ * Returns the ids of the fields of the current schema that ADD COLUMN has filled, but that the rows
+ * of a retained snapshot may lack.  The set is in the current memory context.
+ */
+extern Bitmapset *refill_find_fields(const LakeRelation *relation, int64 snapshot_id);
+
+/*
+ * Adds a commit to the transaction that gives main's rows the values of those fields, if their files
+ * lack them.  Returns its snapshot id, or -1 if no row needs that.  Raises the errors of the
+ * columns' expressions.  The caller must validate the rows.
+ */
+extern int64 refill_main(Oid relid, const Bitmapset *field_ids);
+
+#endif							/* LAKE_REFILL_H */
