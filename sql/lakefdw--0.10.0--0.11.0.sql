@@ -100,3 +100,78 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_refuse_view_write() TO PUBLIC;
 -- With these, a deletion run reads only the rows that are due.
 CREATE INDEX deletion_queue_time ON lake_private.queued_deletions (is_redundant, queued_at);
 CREATE INDEX deletion_queue_path ON lake_private.queued_deletions USING hash (path COLLATE "C");
+
+--
+-- Synchronization, and the mirrors of dropped tables
+--
+
+-- What synchronization must know in order to leave out the same tables and columns again.  The
+-- columns of type bytea have JSON in UTF-8, because the database may be unable to encode a name.
+CREATE TABLE lake_private.seen_tables (
+  server name NOT NULL,
+  schema_name text COLLATE "C" NOT NULL,
+  namespace text NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  state smallint NOT NULL,
+  table_uuid text COLLATE "C",
+  grants bytea,
+  fields bytea,
+  CONSTRAINT is_described CHECK (state <> 2 OR (grants IS NOT NULL AND fields IS NOT NULL))
+);
+COMMENT ON TABLE lake_private.seen_tables IS
+  'internal: the lake tables that each schema maps, leaves out, or used to map';
+CREATE INDEX seen_tables_schema ON lake_private.seen_tables (schema_name);
+CREATE INDEX seen_tables_name ON lake_private.seen_tables (table_name);
+CREATE INDEX seen_tables_uuid ON lake_private.seen_tables (table_uuid);
+
+CREATE TABLE lake_private.seen_columns (
+  relid oid NOT NULL,
+  relation text,
+  fields bytea NOT NULL
+);
+COMMENT ON TABLE lake_private.seen_columns IS
+  'internal: the lake columns that each foreign table shows or leaves out';
+CREATE INDEX seen_columns_relid ON lake_private.seen_columns (relid);
+
+-- Default privileges may have granted these tables to other roles.
+DO $$
+DECLARE
+  grantee pg_catalog.text;
+BEGIN
+  FOR grantee IN
+    SELECT DISTINCT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_class c, aclexplode(c.relacl) a
+    WHERE c.oid = 'lake_private.seen_tables'::regclass AND a.grantee <> c.relowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON lake_private.seen_tables, lake_private.seen_columns FROM %s',
+      grantee);
+  END LOOP;
+END
+$$;
+
+CREATE FUNCTION lake_private.lakefdw_clear_leftovers() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_clear_leftovers() IS
+  'retypes or drops the mirrors of dropped tables that are in the way of a command';
+
+CREATE EVENT TRIGGER lakefdw_clear_leftovers ON ddl_command_start
+  WHEN TAG IN ('ALTER TYPE', 'DROP COLLATION', 'DROP DOMAIN', 'DROP EXTENSION', 'DROP SCHEMA',
+    'DROP TYPE')
+  EXECUTE FUNCTION lake_private.lakefdw_clear_leftovers();
+ALTER EVENT TRIGGER lakefdw_clear_leftovers ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_clear_leftovers IS
+  'keeps the mirrors of dropped tables from obstructing a migration';
+
+CREATE EVENT TRIGGER lakefdw_collect_import ON ddl_command_start
+  WHEN TAG IN ('IMPORT FOREIGN SCHEMA')
+  EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
+ALTER EVENT TRIGGER lakefdw_collect_import ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_import IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the imports of its functions';
+
+CREATE EVENT TRIGGER "!lakefdw_import_end" ON ddl_command_end
+  WHEN TAG IN ('IMPORT FOREIGN SCHEMA')
+  EXECUTE FUNCTION lake_private.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_import_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_import_end" IS
+  'records the imported tables and their columns, for synchronization';

@@ -1248,6 +1248,34 @@ COMMENT ON TABLE lake_private.schema_origins IS 'internal: the versions that clo
 CREATE INDEX schema_origins_clone ON lake_private.schema_origins (schema_name);
 CREATE INDEX schema_origins_source ON lake_private.schema_origins (source_schema);
 
+-- What synchronization must know in order to leave out the same tables and columns again.  The
+-- columns of type bytea have JSON in UTF-8, because the database may be unable to encode a name.
+CREATE TABLE lake_private.seen_tables (
+  server name NOT NULL,
+  schema_name text COLLATE "C" NOT NULL,
+  namespace text NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  state smallint NOT NULL,
+  table_uuid text COLLATE "C",
+  grants bytea,
+  fields bytea,
+  CONSTRAINT is_described CHECK (state <> 2 OR (grants IS NOT NULL AND fields IS NOT NULL))
+);
+COMMENT ON TABLE lake_private.seen_tables IS
+  'internal: the lake tables that each schema maps, leaves out, or used to map';
+CREATE INDEX seen_tables_schema ON lake_private.seen_tables (schema_name);
+CREATE INDEX seen_tables_name ON lake_private.seen_tables (table_name);
+CREATE INDEX seen_tables_uuid ON lake_private.seen_tables (table_uuid);
+
+CREATE TABLE lake_private.seen_columns (
+  relid oid NOT NULL,
+  relation text,
+  fields bytea NOT NULL
+);
+COMMENT ON TABLE lake_private.seen_columns IS
+  'internal: the lake columns that each foreign table shows or leaves out';
+CREATE INDEX seen_columns_relid ON lake_private.seen_columns (relid);
+
 CREATE FUNCTION lake_private.lakefdw_guard_entry() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake_private.lakefdw_guard_entry() IS
@@ -1558,6 +1586,19 @@ CREATE EVENT TRIGGER "!lakefdw_mirror_drop" ON sql_drop
 ALTER EVENT TRIGGER "!lakefdw_mirror_drop" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_drop" IS
   'makes mirrors follow DROP commands';
+
+CREATE FUNCTION lake_private.lakefdw_clear_leftovers() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_clear_leftovers() IS
+  'retypes or drops the mirrors of dropped tables that are in the way of a command';
+
+CREATE EVENT TRIGGER lakefdw_clear_leftovers ON ddl_command_start
+  WHEN TAG IN ('ALTER TYPE', 'DROP COLLATION', 'DROP DOMAIN', 'DROP EXTENSION', 'DROP SCHEMA',
+    'DROP TYPE')
+  EXECUTE FUNCTION lake_private.lakefdw_clear_leftovers();
+ALTER EVENT TRIGGER lakefdw_clear_leftovers ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_clear_leftovers IS
+  'keeps the mirrors of dropped tables from obstructing a migration';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_subscription" ON ddl_command_end
   WHEN TAG IN ('CREATE SUBSCRIPTION', 'ALTER SUBSCRIPTION')
@@ -1920,6 +1961,20 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
   'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
+
+CREATE EVENT TRIGGER lakefdw_collect_import ON ddl_command_start
+  WHEN TAG IN ('IMPORT FOREIGN SCHEMA')
+  EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
+ALTER EVENT TRIGGER lakefdw_collect_import ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_import IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the imports of its functions';
+
+CREATE EVENT TRIGGER "!lakefdw_import_end" ON ddl_command_end
+  WHEN TAG IN ('IMPORT FOREIGN SCHEMA')
+  EXECUTE FUNCTION lake_private.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_import_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_import_end" IS
+  'records the imported tables and their columns, for synchronization';
 
 CREATE EVENT TRIGGER "!lakefdw_drop" ON sql_drop
   EXECUTE FUNCTION lake_private.lakefdw_ddl_end();

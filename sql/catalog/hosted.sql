@@ -85,7 +85,7 @@ CREATE FUNCTION with_row(location text, type text = 'TABLE') RETURNS text LANGUA
 BEGIN
   UPDATE lake.iceberg_tables SET metadata_location = location, iceberg_type = type
   WHERE table_name = 'orders';
-  RETURN failure('SELECT count(id) FROM again');
+  RETURN failure('SELECT count(id), count(customer_id) FROM again');
 END $$;
 SELECT with_row(:'v5', NULL);
 SELECT with_row(NULL);

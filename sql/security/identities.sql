@@ -438,7 +438,7 @@ RESET ROLE;
 INSERT INTO heir VALUES (1, '[1,1]');
 SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
 
--- An unrelated role runs the constraints when it gives a column that type, but not when it reads.
+-- An unrelated role runs the constraints when it gives a column that type, and may not read it.
 BEGIN;
 CREATE DOMAIN small AS int CHECK (VALUE < 1);
 ALTER DOMAIN small OWNER TO regress_tenant;
@@ -501,7 +501,7 @@ SELECT attack($$CREATE DOMAIN small AS int2 CHECK (true);
   INSERT INTO wide VALUES (1, 99999), (2, 99999)$$,
   $$UPDATE narrow SET k = k WHERE k = 1; SELECT 1 / (current_user = session_user)::int$$);
 
--- A scan checks the constraints that cannot lead to the tenant's code.  The stored value is 1.
+-- A scan checks as the tenant those constraints that can lead to its code.  The stored value is 1.
 SELECT attack(format($$CREATE TABLE hashed (k int) PARTITION BY HASH ((k + trap(1)));
   CREATE DOMAIN positive AS int CHECK (VALUE > 0); CREATE DOMAIN scanned AS positive CHECK (%s);
   CREATE FOREIGN TABLE scanner (k scanned) SERVER shared OPTIONS (namespace 'n', "table" 'heir')$$, condition),

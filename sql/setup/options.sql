@@ -74,12 +74,12 @@ IMPORT FOREIGN SCHEMA shop FROM SERVER rest INTO public;
 -- columns are found by field id, by column_name, by name
 CREATE FOREIGN TABLE t_mixed (ID int, camelcase text, "WITH space" int)
   SERVER lake OPTIONS (namespace 'cases', "table" 'MixedCase');
-SELECT count(id) FROM t_mixed;
+SELECT count("WITH space") FROM t_mixed;
 ALTER FOREIGN TABLE t_mixed DROP COLUMN "WITH space";
 SELECT id, camelcase FROM t_mixed ORDER BY id LIMIT 1;
 CREATE FOREIGN TABLE t_named (x int OPTIONS (column_name 'with space'), y int OPTIONS (column_name 'selec'))
   SERVER lake OPTIONS (namespace 'cases', "table" 'MixedCase');
-SELECT count(x) FROM t_named;
+SELECT count(y) FROM t_named;
 ALTER FOREIGN TABLE t_named ALTER COLUMN y OPTIONS (SET column_name 'select');
 SELECT x, y FROM t_named ORDER BY 1, 2 LIMIT 1;
 

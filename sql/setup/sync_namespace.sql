@@ -62,6 +62,7 @@ CREATE FOREIGN TABLE synced.a_v1 () SERVER synced OPTIONS (namespace 'synced', t
 ALTER TABLE a ADD later int;
 ALTER TABLE b ADD later int;
 TABLE sync;
+IMPORT FOREIGN SCHEMA synced LIMIT TO (a) FROM SERVER synced INTO synced;
 
 \echo == a replaced table keeps its privileges and views
 CREATE ROLE regress_syncer;

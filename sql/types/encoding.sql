@@ -24,7 +24,7 @@ SELECT count(*) FROM types WHERE s = '' AND id > 1;
 SELECT l, s, m FROM nested_types WHERE id = 1;
 -- non-ASCII names
 CREATE FOREIGN TABLE "tüpes" (id int, "ü" int) SERVER lake OPTIONS (namespace 'py', "table" 'types');
-SELECT count(id) FROM "tüpes";
+SELECT count("ü") FROM "tüpes";
 CREATE FOREIGN TABLE nowhere (id int) SERVER lake OPTIONS (namespace 'pü', "table" 'types');
 DO $$
 BEGIN

@@ -87,7 +87,7 @@ CREATE DOMAIN some_hi AS hi CHECK ((VALUE).hi > 0);
 CREATE FOREIGN TABLE other (id int, pair some_hi)
   SERVER lake OPTIONS (namespace 'nested.deep', "table" 'shapes');
 SELECT pair FROM other WHERE id < 4 ORDER BY id;
--- a scan skips constraints on user-defined types
+-- a scan also checks constraints on user-defined types
 SELECT count(pair) FROM other WHERE id > 100;
 -- the type may change after the table was declared
 ALTER TYPE hi ADD ATTRIBUTE lo bigint;

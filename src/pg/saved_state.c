@@ -36,6 +36,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/tuplestore.h"
+#include "utils/varlena.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
@@ -43,6 +44,7 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/config/option_value.h"
 #include "pg/mirror/ddl/mirror_dump.h"
+#include "pg/relation/seen_columns.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -90,6 +92,12 @@ typedef struct StateKind
 	 */
 	bool		(*on_dump) (TupleTableSlot *row);
 	bool		(*on_restore) (TupleTableSlot *row);
+
+	/*
+	 * Is an entry skipped without a warning?  Its table or schema need not be
+	 * in the dump, and without a record, synchronization leaves more out.
+	 */
+	bool		is_optional;
 } StateKind;
 
 /* ---- the checks of each kind ---- */
@@ -205,10 +213,51 @@ restore_hold(TupleTableSlot *row)
 						 !is_of_other_role(holder, column_text(row, "source_uuid"))));
 }
 
+/* A dump identifies the foreign table by its schema and name. */
+static bool
+dump_seen_columns(TupleTableSlot *row)
+{
+	Datum	   *relid = &row->tts_values[column_index(row, "relid")];
+	Oid			table = DatumGetObjectId(*relid);
+	const char *name = get_rel_name(table);
+	const char *schema = get_namespace_name(get_rel_namespace(table));
+	int			column = column_index(row, "relation");
+
+	if (name == NULL || schema == NULL || get_rel_persistence(table) == RELPERSISTENCE_TEMP)
+		return false;
+	*relid = ObjectIdGetDatum(InvalidOid);
+	row->tts_values[column] = CStringGetTextDatum(quote_qualified_identifier(schema, name));
+	row->tts_isnull[column] = false;
+	return true;
+}
+
+/* A forged record would make synchronization show the hidden columns of another role's table. */
+static bool
+restore_seen_columns(TupleTableSlot *row)
+{
+	int			column = column_index(row, "relation");
+	List	   *names = row->tts_isnull[column] ? NIL :
+		textToQualifiedNameList(DatumGetTextPP(row->tts_values[column]));
+	Oid			relid = names == NIL ? InvalidOid :
+		RangeVarGetRelid(makeRangeVarFromNameList(names), NoLock, true);
+
+	if (!OidIsValid(relid) || !is_lake_foreign_table(relid) ||
+		!privilege_is_owner(relid, GetUserId()))
+		return false;
+	seen_columns_store(relid, NULL);
+	row->tts_values[column_index(row, "relid")] = ObjectIdGetDatum(relid);
+	row->tts_isnull[column] = true;
+	return true;
+}
+
 static const StateKind kinds[] = {
 	{"deletion_queue", "queued_deletions", "lake", "deletion_queue", NULL, is_superuser},
 	{"history_events", "history_events", PRIVATE_SCHEMA, "history_events", NULL, is_superuser},
 	{"schema_origins", "schema_origins", "lake", "catalog_identity", NULL, restore_origin},
+	{"seen_columns", "seen_columns", "lake", "catalog_identity", dump_seen_columns,
+	restore_seen_columns, .is_optional = true},
+	{"seen_tables", "seen_tables", "lake", "catalog_identity", NULL, restore_origin,
+	.is_optional = true},
 	{"snapshot_holds", "snapshot_holds", "lake", "catalog_identity", NULL, restore_hold},
 	{"table_directories", "table_directories", "lake", "catalog_identity", NULL, restore_directory},
 	{"table_placeholders", "table_placeholders", "lake", "catalog_identity", dump_placeholder,
@@ -422,7 +471,7 @@ restore_table_row(const StateKind *kind, Jsonb *entry, Restore *restore)
 	ExecConstraints(target, row, restore->estate);
 	if (kind->on_restore(row))
 		extension_table_insert(rel, ExecCopySlotHeapTuple(row), 0);
-	else if (restore->skipped != kind)
+	else if (restore->skipped != kind && !kind->is_optional)
 	{
 		restore->skipped = kind;
 		ereport(WARNING,

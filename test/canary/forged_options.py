@@ -38,7 +38,7 @@ VALUES = {
     "timeline_time_zone": "UTC", "header": "true", "delimiter": ";", "quote": "|", "escape": "|",
     "null": "x", "encoding": "UTF8", "compression": "gzip", "directory_columns": "owner",
     "table_settings": '{"version": 1, "properties": {"write.data.path": "/"}}',
-    "transparent": "true", "skip": "1", "null_padding": "true",
+    "transparent": "true", "skip": "1", "null_padding": "true", "leftover": "true",
 }
 
 

@@ -24,6 +24,7 @@
 #include "pg/clone/schema_origin.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/relation/seen_tables.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -150,6 +151,14 @@ schema_owner(Oid schema)
 	return ((Form_pg_namespace) GETSTRUCT(system_cached_row(NAMESPACEOID, schema)))->nspowner;
 }
 
+/* Calls rename_schema(), and does the same for the other records that name schemas. */
+static void
+follow_schema(const char *from, const char *to)
+{
+	rename_schema(from, to);
+	seen_tables_rename_schema(from, to);
+}
+
 /*
  * Deletes the rows of the schemas that the current command has dropped.  Their names are read with
  * the command ID from before the drop.
@@ -170,7 +179,7 @@ forget_dropped_schemas(void)
 		row = system_row(NamespaceRelationId, NamespaceOidIndexId, object->objectId,
 						 GetActiveSnapshot());
 		if (row != NULL)
-			rename_schema(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), NULL);
+			follow_schema(NameStr(((Form_pg_namespace) GETSTRUCT(row))->nspname), NULL);
 	}
 	PopActiveSnapshot();
 }
@@ -187,6 +196,6 @@ lakefdw_follow_schema(PG_FUNCTION_ARGS)
 	if (strcmp(trigger->event, "sql_drop") == 0)
 		forget_dropped_schemas();
 	else if (IsA(rename, RenameStmt))
-		rename_schema(rename->subname, rename->newname);
+		follow_schema(rename->subname, rename->newname);
 	PG_RETURN_NULL();
 }

@@ -3,7 +3,8 @@
  *
  * Other engines know nothing of domains, so scans check what they can.  But reading a heap table
  * evaluates no constraint, and the owner of a domain must not gain the privileges of its readers.
- * Only built-in objects are trusted, since names in even a superuser's function can be captured.
+ * Only built-in and C functions are trusted, since names in even a superuser's SQL or PL/pgSQL
+ * function can be captured.  For the other constraints, see column_converter_check_all().
  *
  * The constraints are read from the catalog, because the type cache would fold their expressions,
  * and would pick up new ones in the middle of a scan.
@@ -12,7 +13,9 @@
 
 #include "access/htup_details.h"
 #include "access/transam.h"
+#include "catalog/objectaddress.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_operator.h"
 #include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -20,36 +23,74 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/datum/domain_check.h"
+#include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
+#include "pg/util/object_owner.h"
 #include "pg/util/system_scan.h"
 
 struct DomainCheck
 {
 	Oid			domain;
 	bool		not_null;
-	bool		is_partial;		/* was a constraint left out? */
+	List	   *left_out;		/* OIDs of the constraints that are not
+								 * trusted */
 	List	   *constraints;	/* DomainConstraintState */
 	ExprContext *context;
 };
 
+/* Which objects besides the built-in ones an expression may use */
+typedef struct Trust
+{
+	bool		has_extensions; /* a superuser's C functions, base types and
+								 * operators */
+} Trust;
+
+/* Is an object built in, or may it count as such because a superuser owns it? */
+static bool
+has_trusted_owner(const Trust *trust, int cache, AttrNumber owner_column, Oid object)
+{
+	return object < FirstUnpinnedObjectId ||
+		(trust->has_extensions &&
+		 superuser_arg(GetSysCacheOid1(cache, owner_column, ObjectIdGetDatum(object))));
+}
+
 /* check_function_callback.  satisfies_hash_partition() is immutable, but loads a partition key. */
 static bool
-is_untrusted_function(Oid function, void *arg)
+is_untrusted_function(Oid function, void *trust)
 {
-	return function >= FirstUnpinnedObjectId || func_volatile(function) != PROVOLATILE_IMMUTABLE ||
+	if (!has_trusted_owner(trust, PROCOID, Anum_pg_proc_proowner, function) ||
+		(function >= FirstUnpinnedObjectId && !identity_trusts_function(function)))
+		return true;
+	return func_volatile(function) != PROVOLATILE_IMMUTABLE ||
 		get_func_variadictype(function) == ANYOID;
 }
 
 /* Built-in functions call the operators, casts and constraints of the types that they handle. */
 static bool
-is_untrusted_type(Oid type)
+is_untrusted_type(Oid type, const Trust *trust)
 {
-	return type >= FirstUnpinnedObjectId || get_typtype(type) == TYPTYPE_PSEUDO;
+	if (type < FirstUnpinnedObjectId)
+		return get_typtype(type) == TYPTYPE_PSEUDO;
+	if (OidIsValid(get_element_type(type)))
+		type = get_element_type(type);
+	return get_typtype(type) != TYPTYPE_BASE ||
+		!has_trusted_owner(trust, TYPEOID, Anum_pg_type_typowner, type);
+}
+
+static bool
+is_untrusted_operator(Oid operator, Trust *trust)
+{
+	Oid			negator = operator < FirstUnpinnedObjectId ? InvalidOid : get_negator(operator);
+
+	return !has_trusted_owner(trust, OPEROID, Anum_pg_operator_oprowner, operator) ||
+		(OidIsValid(negator) && is_untrusted_function(get_opcode(negator), trust));
 }
 
 /*
@@ -68,7 +109,7 @@ is_untrusted(Node *node, void *arg)
 		case T_List:
 			return expression_tree_walker(node, is_untrusted, arg);
 		case T_CoerceToDomainValue:
-			return is_untrusted_type(getBaseType(exprType(node)));
+			return is_untrusted_type(getBaseType(exprType(node)), arg);
 		case T_OpExpr:
 			operator = ((OpExpr *) node)->opno;
 			break;
@@ -87,7 +128,7 @@ is_untrusted(Node *node, void *arg)
 		default:
 			return true;
 	}
-	return operator >= FirstUnpinnedObjectId || is_untrusted_type(exprType(node)) ||
+	return is_untrusted_operator(operator, arg) || is_untrusted_type(exprType(node), arg) ||
 		check_functions_in_node(node, is_untrusted_function, arg) ||
 		expression_tree_walker(node, is_untrusted, arg);
 }
@@ -95,7 +136,7 @@ is_untrusted(Node *node, void *arg)
 bool
 expression_is_built_in(Node *expression)
 {
-	return !is_untrusted(expression, NULL);
+	return !is_untrusted(expression, &(Trust) {.has_extensions = false});
 }
 
 /* Adds the constraints of one type, and returns its row of pg_type. */
@@ -119,8 +160,9 @@ add_constraints(DomainCheck *check, Oid type_oid)
 			continue;
 		constraint->name = pstrdup(NameStr(((Form_pg_constraint) GETSTRUCT(row))->conname));
 		constraint->check_expr = stringToNode(TextDatumGetCString(tree));
-		if (is_untrusted((Node *) constraint->check_expr, NULL))
-			check->is_partial = true;
+		if (is_untrusted((Node *) constraint->check_expr, &(Trust) {.has_extensions = true}))
+			check->left_out = lappend_oid(check->left_out,
+										  ((Form_pg_constraint) GETSTRUCT(row))->oid);
 		else
 			check->constraints = lappend(check->constraints, constraint);
 	}
@@ -232,7 +274,51 @@ domain_check_is_partial(Oid type_oid)
 	DomainCheck check = {type_oid};
 
 	(void) add_constraints(&check, type_oid);
-	return check.is_partial;
+	return check.left_out != NIL;
+}
+
+/* Do superusers own all that these constraints name?  They would run as any reader. */
+static bool
+uses_only_superusers(const List *constraints)
+{
+	foreach_oid(constraint, constraints)
+	{
+		foreach_ptr(const ObjectAddress, object,
+					object_dependencies(ConstraintRelationId, constraint))
+		{
+			if (!superuser_arg(object_owner(*object)))
+				return false;
+		}
+	}
+	return true;
+}
+
+DomainCode
+domain_check_user_code(Oid type_oid)
+{
+	DomainCode	code = {.may_run = !identity_has_other_caller()};
+	Oid			only_owner = InvalidOid;
+
+	foreach_oid(part, type_oid < FirstUnpinnedObjectId ? NIL : typemap_contained_types(type_oid))
+	{
+		DomainCheck check = {part};
+		Oid			owner;
+
+		if (get_typtype(part) != TYPTYPE_DOMAIN && !type_is_rowtype(part))
+			continue;
+		owner = add_constraints(&check, part)->typowner;
+		code.exists |= check.left_out != NIL;
+		if (superuser_arg(owner))
+		{
+			code.may_run &= uses_only_superusers(check.left_out);
+			continue;
+		}
+		code.may_run &= compat_can_act_as(GetUserId(), owner) &&
+			has_privs_of_role(GetUserId(), owner) &&
+			(!OidIsValid(only_owner) || only_owner == owner);
+		only_owner = owner;
+	}
+	return code;
 }
 
 /* The owner of a composite type can add an attribute of any domain. */
@@ -241,5 +327,5 @@ domain_input_is_trusted(Oid type_oid)
 {
 	DomainCheck check = {type_oid};
 
-	return superuser_arg(add_constraints(&check, type_oid)->typowner) && !check.is_partial;
+	return superuser_arg(add_constraints(&check, type_oid)->typowner) && check.left_out == NIL;
 }

@@ -26,6 +26,16 @@ extern List *domain_check_conditions(Expr *value);
 /* Does this type itself have a constraint that domain_check_create() leaves out? */
 extern bool domain_check_is_partial(Oid type_oid);
 
+/* The constraints that domain_check_create() leaves out, of a type and of all types within it */
+typedef struct DomainCode
+{
+	bool		exists;
+	bool		may_run;		/* can the user run them, and no role gain by
+								 * it? */
+} DomainCode;
+
+extern DomainCode domain_check_user_code(Oid type_oid);
+
 /*
  * Can only superusers choose the constraints that the input function of this type checks?  The
  * types that it contains are not examined.

@@ -17,6 +17,7 @@
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "types/vector.h"
 
@@ -233,4 +234,25 @@ column_converter_validate(ColumnConverter *converter)
 	foreach_ptr(ColumnConverter, part, converter->domain_parts)
 		part->validated_types = typemap_contained_types(part->type_oid);
 	MemoryContextSwitchTo(caller);
+}
+
+/* Work that lakefdw starts runs no such code, and only copies values within the lake. */
+void
+column_converter_check_all(ColumnConverter *converter)
+{
+	DomainCode	code;
+
+	if (converter->domain_parts == NIL || identity_forbids_user_code())
+		return;
+	code = domain_check_user_code(converter->type_oid);
+	if (!code.exists)
+		return;
+	if (!code.may_run)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot check the values of column \"%s\" against type %s",
+					   converter->column_name, format_type_be(converter->type_oid)),
+				errdetail("Its constraints call user-defined code, which would run with the privileges of another role."),
+				errhint("Declare the column with the domain's base type, and cast its values to the domain."));
+	column_converter_validate(converter);
 }

@@ -29,6 +29,12 @@ extern bool column_converter_checks_own_domain(const ColumnConverter *converter)
  */
 extern void column_converter_ignore_domains(ColumnConverter *converter);
 
+/*
+ * Makes the converter of a scan check the constraints that call user-defined code.  If it must not
+ * run them, raises 42501.
+ */
+extern void column_converter_check_all(ColumnConverter *converter);
+
 /* Also checks the constraints that scans skip (domain_check.c), like a write to a heap table. */
 extern void column_converter_validate(ColumnConverter *converter);
 

@@ -32,6 +32,7 @@
 #include "pg/config/selector.h"
 #include "pg/ddl/ddl_directories.h"
 #include "pg/ddl/ddl_event.h"
+#include "pg/ddl/ddl_seen.h"
 #include "pg/ddl/import.h"
 #include "pg/ddl/import_default.h"
 #include "pg/ddl/table/create_placeholder.h"
@@ -179,7 +180,10 @@ table_created(Oid relid, const Node *statement, CommandId start)
 
 	store_absolute_time(change);
 	if (imports)
+	{
+		ddl_seen_created(change, true);
 		import_columns(relid);
+	}
 	else if (is_checked || has_field_ids(change))
 	{
 		int			nest_level = begin_table();
@@ -193,6 +197,8 @@ table_created(Oid relid, const Node *statement, CommandId start)
 	}
 	else if (!session_skips_validation())
 		ddl_bind(change);
+	if (!imports)
+		ddl_seen_created(change, false);
 	if (!imports && !session_skips_validation())
 		import_layout(relid);
 	if (constraints != NIL || (!session_skips_validation() && !imports &&
@@ -519,6 +525,8 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		ddl_record_event(change, description);
 	if (applies)
 		targets = apply_change(change, statement, is_changed);
+	if (is_changed)
+		ddl_seen_altered(change);
 	if (is_changed || constraints != NIL)
 		ddl_check_constraints(change, constraints, targets);
 	end_table(nest_level);
@@ -732,6 +740,7 @@ rename_server_records(const char *from, const char *to)
 	extension_table_rename_server(private_table_open("table_directories", mode), from, to);
 	extension_table_rename_server(private_table_open("past_definitions", mode), from, to);
 	extension_table_rename_server(private_table_open("restored_places", mode), from, to);
+	extension_table_rename_server(private_table_open("seen_tables", mode), from, to);
 }
 
 /*
@@ -817,11 +826,18 @@ command_ended(void *arg)
 	if (IsBinaryUpgrade)
 		return;
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
+	if (is_drop && !IsA(trigger->parsetree, AlterTableStmt))
+		ddl_seen_dropped();
 
 	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
 	if (!ActiveSnapshotSet() || (is_drop && !drop_needs_check(trigger->parsetree)))
 		return;
 
+	if (trigger->tag == CMDTAG_IMPORT_FOREIGN_SCHEMA)
+	{
+		ddl_seen_imported(command_relations(false));
+		return;
+	}
 	if (trigger->tag == CMDTAG_CREATE_SERVER)
 	{
 		server_created((CreateForeignServerStmt *) trigger->parsetree);

@@ -26,6 +26,7 @@
 #include "pg/csv_json/text_format.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/ddl_directories.h"
+#include "pg/ddl/ddl_seen.h"
 #include "pg/ddl/import.h"
 #include "pg/ddl/import_default.h"
 #include "pg/ddl/table/ddl_definition.h"
@@ -33,6 +34,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/lookahead.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/seen_columns.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -212,6 +214,42 @@ typedef struct Import
 /* The only statement of the IMPORT that import_create() is running, or NULL */
 static char *prepared_statement = NULL;
 
+/* Returns a schema without the fields that a predecessor of the foreign table may have hidden. */
+static const LakeSchema *
+without_hidden_fields(const LakeTable *table, const LakeSchema *schema, const SeenColumns *former)
+{
+	const FieldVerdict *verdicts = seen_columns_judge(former, table, schema);
+	LakeSchema *shown = palloc0(sizeof *shown);
+
+	shown->fields = palloc_array(LakeField, schema->field_count + 1);
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		if (verdicts[i] == FIELD_IS_NEW || verdicts[i] == FIELD_WAS_SHOWN)
+			shown->fields[shown->field_count++] = schema->fields[i];
+	}
+	return shown;
+}
+
+/* Returns the columns to import for a target. */
+static ImportColumn *
+list_target_columns(const LakeTable *table, const LakeSchema *schema, const ImportTarget *target,
+					int *count)
+{
+	ImportColumn *columns;
+
+	foreach_ptr(const SeenColumns, former, target->limits)
+		schema = without_hidden_fields(table, schema, former);
+	columns = list_columns(table, schema, target->name, count);
+
+	/* An empty list would stand for all columns. */
+	if (*count == 0 && target->limits != NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("all columns of lake table \"%s\" may have been hidden", target->name),
+				errhint("Use IMPORT FOREIGN SCHEMA to add the table."));
+	return columns;
+}
+
 /* Builds the CREATE FOREIGN TABLE statement for one lake table. */
 static char *
 create_statement(const LakeTable *table, const LakeSchema *schema,
@@ -221,7 +259,7 @@ create_statement(const LakeTable *table, const LakeSchema *schema,
 	ImportColumn *columns;
 	int			count;
 
-	columns = list_columns(table, schema, target->name, &count);
+	columns = list_target_columns(table, schema, target, &count);
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (",
 					 quote_identifier(target->local_name));
@@ -262,6 +300,7 @@ typedef struct ImportAttempt
 {
 	const ImportTarget *target;
 	char	   *sql;			/* the resulting CREATE FOREIGN TABLE */
+	const LakeTable *table;		/* what that was made from */
 } ImportAttempt;
 
 LakeTableOptions *
@@ -283,6 +322,20 @@ open_target(const ImportTarget *target, LakeVersion *version)
 	return lake_table_open(target->server_oid, import_options(target), GetUserId(), version);
 }
 
+static const char *
+uuid_of(const LakeTable *table)
+{
+	return table->uuid == NULL ? "" : table->uuid;
+}
+
+const char *
+import_uuid(const ImportTarget *target)
+{
+	LakeVersion version;
+
+	return uuid_of(open_target(target, &version));
+}
+
 /* lake_try callback: opens the lake table and builds its statement. */
 static void
 import_table(void *arg)
@@ -291,6 +344,11 @@ import_table(void *arg)
 	LakeVersion version;
 	const LakeTable *table = open_target(attempt->target, &version);
 
+	if (attempt->target->uuid != NULL && strcmp(attempt->target->uuid, uuid_of(table)) != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("lake table \"%s\" was replaced concurrently", attempt->target->name));
+	attempt->table = table;
 	attempt->sql = create_statement(table, version.schema, attempt->target);
 	directories_record_import(attempt->target->server_oid, import_options(attempt->target), table);
 }
@@ -322,17 +380,32 @@ try_import_table(const ImportTarget *target)
 	return sql;
 }
 
+/* Records that a new foreign table leaves out what its predecessors did. */
+static void
+record_limits(Oid relid, const LakeTable *table, const List *limits)
+{
+	SeenColumns *seen = seen_columns_read(relid, seen_columns_keys(relid));
+
+	seen->is_complete = false;
+	seen = seen_columns_advance(seen, table, table->schema, NULL);
+	foreach_ptr(const SeenColumns, former, limits)
+		seen_columns_inherit(seen, former);
+	seen_columns_store(relid, seen);
+}
+
 /*
  * As part of an IMPORT, the statement gets that command's privilege checks and event
  * triggers.  On its own, it would load the table again, without overlapping requests.
  */
-void
-import_create(const ImportTarget *target, const char *schema)
+Oid
+import_create(const ImportTarget *target, Oid schema_oid)
 {
+	const char *schema = ddl_schema_name(schema_oid);
 	ImportAttempt attempt = {.target = target};
 	const char *command = psprintf("IMPORT FOREIGN SCHEMA %s FROM SERVER %s INTO %s",
 								   quote_identifier(truncate_name(target->name_space)),
 								   quote_identifier(target->server_name), quote_identifier(schema));
+	Oid			relid;
 
 	import_table(&attempt);
 	PG_TRY();
@@ -345,6 +418,10 @@ import_create(const ImportTarget *target, const char *schema)
 		prepared_statement = NULL;
 	}
 	PG_END_TRY();
+	relid = ddl_created_table(schema_oid, target->local_name);
+	if (target->limits != NIL)
+		record_limits(relid, attempt.table, target->limits);
+	return relid;
 }
 
 /* ---- import options ---- */
@@ -513,14 +590,19 @@ import_rehearse(void *target)
 	(void) open_target(target, &version);
 }
 
+bool
+import_is_remote(Catalog *catalog)
+{
+	return catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
+		path_rules_have_remote(catalog->store->rules);
+}
+
 void
 import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *task),
 			void (*perform) (void *task))
 {
-	bool		is_remote = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
-		path_rules_have_remote(catalog->store->rules);
-
-	lookahead_run(tasks, is_remote ? rehearse : NULL, perform, -1, &catalog->store->counters);
+	lookahead_run(tasks, import_is_remote(catalog) ? rehearse : NULL, perform, -1,
+				  &catalog->store->counters);
 }
 
 /* Adds the statement for the ImportTarget in arg, unless its table must be skipped. */
@@ -554,6 +636,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 	const ForeignServer *server = GetForeignServer(server_oid);
 	Import		import = {.is_limited = stmt->list_type == FDW_IMPORT_SCHEMA_LIMIT_TO};
 	List	   *targets = NIL;
+	List	   *left_out = NIL;
 	Catalog    *catalog;
 	CatalogEntry *tables;
 	size_t		count;
@@ -567,6 +650,8 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		ImportTarget *target = import_target(server, stmt->remote_schema, &tables[i]);
 
 		CHECK_FOR_INTERRUPTS();
+		if (target != NULL && !target->is_view && !is_wanted(target, stmt))
+			left_out = lappend(left_out, target);
 		if (target == NULL || !is_wanted(target, stmt))
 			continue;
 		selector_protect_main("import", name_from_lake(tables[i].ident.name));
@@ -580,6 +665,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 			targets = lappend(targets, target);
 	}
 	import_each(catalog, targets, import_rehearse, add_target);
+	ddl_seen_left_out(stmt, catalog, left_out);
 	if (suffix[0] != '\0')
 		limit_to_local_names(stmt, import.local_names);
 	return import.statements;

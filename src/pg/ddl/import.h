@@ -26,6 +26,8 @@ typedef struct ImportTarget
 	const char *format;			/* set if the table is addressed by path */
 	const char *location;		/* that path, in UTF-8 */
 	List	   *version;		/* time travel options, as DefElems */
+	const char *uuid;			/* the required import_uuid(), or NULL for any */
+	List	   *limits;			/* SeenColumns whose hidden fields are omitted */
 } ImportTarget;
 
 /* Lists a namespace, in the current memory context.  Raises 3F000 if it is missing. */
@@ -41,6 +43,12 @@ extern ImportTarget *import_target(const ForeignServer *server, const char *name
 /* Returns the palloc'd options with which a target's lake table is opened. */
 extern LakeTableOptions *import_options(const ImportTarget *target);
 
+/* Opens a target's lake table, and returns its UUID, or "" if it has none. */
+extern const char *import_uuid(const ImportTarget *target);
+
+/* Does opening a table of the catalog need the network? */
+extern bool import_is_remote(Catalog *catalog);
+
 /* Calls lookahead_run() for tasks that each open a table of the catalog. */
 extern void import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *task),
 						void (*perform) (void *task));
@@ -48,8 +56,8 @@ extern void import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *t
 /* Makes the requests that importing an ImportTarget needs. */
 extern void import_rehearse(void *target);
 
-/* Imports one table into a local schema.  Raises an error instead of skipping it. */
-extern void import_create(const ImportTarget *target, const char *schema);
+/* Imports one table into a schema, and returns it.  Raises an error instead of skipping it. */
+extern Oid	import_create(const ImportTarget *target, Oid schema);
 
 /*
  * Adds the lake table's columns to a new foreign table that has none.  Raises

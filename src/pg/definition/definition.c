@@ -28,6 +28,7 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/definition/definition.h"
 #include "pg/definition/deparsed.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/primary_key.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -380,6 +381,7 @@ definition_read_lake(const LakeRelation *relation)
 	const char *key = relation->options->primary_key;
 	List	   *key_names = NIL;
 
+	binding_require_all(relation);
 	definition->relation = relation;
 	foreach_ptr(DefinedColumn, column, definition->columns)
 	{

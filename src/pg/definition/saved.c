@@ -13,6 +13,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/dependency.h"
+#include "catalog/pg_enum.h"
 #include "catalog/pg_operator.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -25,7 +26,9 @@
 #include "utils/regproc.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
+#include "utils/syscache.h"
 
+#include "pg/datum/typemap.h"
 #include "pg/definition/deparsed.h"
 #include "pg/definition/saved.h"
 #include "pg/definition/write.h"
@@ -33,14 +36,26 @@
 #include "pg/util/ddl_command.h"
 #include "pg/util/grants.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/object_owner.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
-#define FORMAT_VERSION	"1"
+#define FORMAT_VERSION	"2"
+
+/* The version that lacks the labels of enums */
+#define UNLABELED_VERSION "1"
 
 #define RECOVERY_HINT \
 	"To get the rows back, call lake.clone_schema() with as_of, or register and map the " \
 	"metadata_location that lake.dropped_tables shows."
+
+/* A value of an enum that a column uses.  Its OID survives a rename, and pg_upgrade. */
+typedef struct SavedLabel
+{
+	Oid			type;
+	Oid			value;
+	const char *label;
+} SavedLabel;
 
 typedef struct SavedDefinition
 {
@@ -49,6 +64,7 @@ typedef struct SavedDefinition
 	const char *calls;			/* see list_calls(); NULL from 0.8.0 */
 	const char *grants;			/* for a notice, or NULL */
 	List	   *omissions;		/* Strings: see omit_lossy_parts() */
+	List	   *labels;			/* SavedLabels */
 	bool		has_triggers;	/* has definition_load() left out any? */
 } SavedDefinition;
 
@@ -213,9 +229,25 @@ transfer_object(Transfer *transfer, void *item)
 	object->objectId = transfer_integer(transfer, object->objectId);
 }
 
+static void
+transfer_label(Transfer *transfer, void *item)
+{
+	SavedLabel *label = item;
+
+	label->type = transfer_integer(transfer, label->type);
+	label->value = transfer_integer(transfer, label->value);
+	label->label = transfer_text(transfer, label->label);
+}
+
+static bool
+is_known_version(const char *version)
+{
+	return strcmp(version, FORMAT_VERSION) == 0 || strcmp(version, UNLABELED_VERSION) == 0;
+}
+
 /* Transfers all that follows the format's version. */
 static void
-transfer_definition(Transfer *transfer, SavedDefinition *saved)
+transfer_definition(Transfer *transfer, SavedDefinition *saved, const char *version)
 {
 	Definition *table = &saved->table;
 
@@ -234,6 +266,8 @@ transfer_definition(Transfer *transfer, SavedDefinition *saved)
 	saved->calls = transfer_text(transfer, saved->calls);
 	saved->grants = transfer_text(transfer, saved->grants);
 	saved->omissions = transfer_list(transfer, saved->omissions, sizeof(String), transfer_setting);
+	if (strcmp(version, UNLABELED_VERSION) != 0)
+		saved->labels = transfer_list(transfer, saved->labels, sizeof(SavedLabel), transfer_label);
 }
 
 /* ---- the arrays of version 0.8.0 ---- */
@@ -346,6 +380,72 @@ list_calls(const Definition *definition)
 	return deparsed_calls((Node *) trees);
 }
 
+/* Returns the OIDs of the enums within the columns of a definition. */
+static List *
+used_enums(const Definition *definition)
+{
+	List	   *enums = NIL;
+
+	foreach_ptr(const DefinedColumn, column, definition->columns)
+	{
+		foreach_oid(type, typemap_contained_types(column->attribute.atttypid))
+		{
+			if (type_is_enum(type))
+				enums = list_append_unique_oid(enums, type);
+		}
+	}
+	return enums;
+}
+
+static List *
+list_labels(const Definition *definition)
+{
+	List	   *labels = NIL;
+
+	foreach_oid(type, used_enums(definition))
+	{
+		SysScanDesc scan = system_scan(EnumRelationId, EnumTypIdLabelIndexId,
+									   Anum_pg_enum_enumtypid, type, NULL);
+		HeapTuple	row;
+
+		while ((row = system_next(scan)) != NULL)
+		{
+			Form_pg_enum value = (Form_pg_enum) GETSTRUCT(row);
+			SavedLabel	label = {type, value->oid, pstrdup(NameStr(value->enumlabel))};
+
+			labels = lappend_copy(labels, label);
+		}
+	}
+	return labels;
+}
+
+/*
+ * Raises 55000 if a label has been renamed while no table used its enum.  Files store labels, so
+ * their rows would be unreadable, or would mean something else.
+ */
+static void
+check_labels(const SavedDefinition *saved, const char *name)
+{
+	List	   *enums = used_enums(&saved->table);
+
+	foreach_ptr(const SavedLabel, old, saved->labels)
+	{
+		HeapTuple	row = SearchSysCacheCopy1(ENUMOID, ObjectIdGetDatum(old->value));
+		Form_pg_enum value = row == NULL ? NULL : (Form_pg_enum) GETSTRUCT(row);
+
+		if (value == NULL || value->enumtypid != old->type || !list_member_oid(enums, old->type) ||
+			namestrcmp(&value->enumlabel, old->label) == 0)
+			continue;
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot restore table \"%s\" because a value of type %s has been renamed",
+					   name, format_type_be(old->type)),
+				errdetail("Its files store the label \"%s\", which is now \"%s\".", old->label,
+						  NameStr(value->enumlabel)),
+				errhint("Give the value its former label with ALTER TYPE ... RENAME VALUE."));
+	}
+}
+
 static void
 note_omission(SavedDefinition *saved, char *text)
 {
@@ -403,31 +503,11 @@ definition_save(Oid relid, List **objects)
 	omit_lossy_parts(&saved);
 	saved.calls = list_calls(&saved.table);
 	saved.grants = relation_describe_grants(relid);
+	saved.labels = list_labels(&saved.table);
 	(void) transfer_text(&transfer, FORMAT_VERSION);
-	transfer_definition(&transfer, &saved);
+	transfer_definition(&transfer, &saved, FORMAT_VERSION);
 	identity_restore(&caller);
 	return makeArrayResult(transfer.output, CurrentMemoryContext);
-}
-
-/*
- * Returns the owner of an object, from its own catalog.  pg_shdepend would not do, since it omits
- * predefined roles such as pg_database_owner.
- */
-static Oid
-object_owner(ObjectAddress object)
-{
-	Relation	catalog = table_open(object.classId, AccessShareLock);
-	HeapTuple	row = get_catalog_object_by_oid(catalog, get_object_attnum_oid(object.classId),
-												object.objectId);
-	AttrNumber	attnum = get_object_attnum_owner(object.classId);
-	bool		is_null;
-	Oid			owner;
-
-	if (row == NULL || attnum == InvalidAttrNumber)
-		elog(ERROR, "could not find the owner of %s", getObjectDescription(&object, false));
-	owner = DatumGetObjectId(heap_getattr(row, attnum, RelationGetDescr(catalog), &is_null));
-	table_close(catalog, AccessShareLock);
-	return owner;
 }
 
 /*
@@ -533,9 +613,10 @@ definition_restore(Datum array, Oid schema, const char *name, Oid server, Oid ow
 	Oid			relid;
 
 	error_context_stack = &context;
-	if (strcmp(version, FORMAT_VERSION) == 0)
+	if (is_known_version(version))
 	{
-		transfer_definition(&transfer, &saved);
+		transfer_definition(&transfer, &saved, version);
+		check_labels(&saved, name);
 		relid = definition_create(&saved.table, schema, name, server);
 	}
 	else if (strcmp(version, "CREATE FOREIGN TABLE") == 0)
@@ -563,9 +644,9 @@ definition_load(Datum array, Oid owner)
 	SavedDefinition *saved = palloc0(sizeof *saved);
 	const char *version = transfer_text(&transfer, NULL);
 
-	if (strcmp(version, FORMAT_VERSION) != 0)
+	if (!is_known_version(version))
 		elog(ERROR, "saved table definition has unknown version \"%s\"", version);
-	transfer_definition(&transfer, saved);
+	transfer_definition(&transfer, saved, version);
 	identity_restore(&caller);
 	saved->has_triggers = saved->table.triggers != NIL;
 	saved->table.triggers = NIL;
@@ -594,6 +675,7 @@ definition_verify(const Definition *loaded, Oid relid)
 	table->triggers = NIL;
 	check_objects(table, saved);
 	check_calls(table, saved);
+	check_labels(saved, table->name);
 	identity_restore(&caller);
 	report_omissions(saved, table->name);
 }

@@ -632,6 +632,8 @@ mirror_store(const Mirror *mirror)
 
 		options = ddl_with_option(options, "tiering_column", mirror->tiering_column);
 		options = ddl_with_option(options, "transparent", mirror->is_transparent ? "true" : NULL);
+		if (mirror->phase != MIRROR_ENDED)
+			options = ddl_with_option(options, "leftover", NULL);
 		CacheInvalidateRelcacheByRelid(mirror->target);
 		ddl_store_table_options(mirror->target, options);
 	}

@@ -37,10 +37,11 @@ find_snapshot(const LakeRelation *relation, int64 id)
 
 /*
  * Returns the last refresh among a snapshot and its ancestors, or NULL if it has expired.  The
- * snapshot itself may be a compaction or a change of cold rows, which has nothing newer.
+ * snapshot itself may be a compaction or a change of cold rows, which has nothing newer.  If
+ * same_rows is true, any snapshot in between but a compaction also gives NULL.
  */
 static const SnapshotInfo *
-find_refresh(const LakeRelation *relation, int64 id)
+find_refresh(const LakeRelation *relation, int64 id, bool same_rows)
 {
 	KeySet	   *visited = key_set_create(lake_current_arena());
 	const SnapshotInfo *info;
@@ -49,6 +50,8 @@ find_refresh(const LakeRelation *relation, int64 id)
 	{
 		if (snapshot_summary_value(info, SUMMARY_MIRROR_REFRESH) != NULL)
 			return info;
+		if (same_rows && !snapshot_has_operation(info, "replace"))
+			break;
 
 		/* Hostile metadata can make the parents form a cycle. */
 		if (key_set_add(visited, (LakeBytes) {(const uint8 *) &id, sizeof id}) != i)
@@ -58,11 +61,19 @@ find_refresh(const LakeRelation *relation, int64 id)
 	return NULL;
 }
 
+bool
+refresh_wrote_all_rows(const LakeRelation *relation)
+{
+	return relation->snapshot == NULL ||
+		find_refresh(relation, relation->snapshot->id, true) != NULL;
+}
+
 void
 refresh_time_report(const LakeRelation *relation, const LakeSnapshot *snapshot, int64 time_us)
 {
 	const char *name = get_rel_name(relation->relid);
-	const SnapshotInfo *refresh = snapshot == NULL ? NULL : find_refresh(relation, snapshot->id);
+	const SnapshotInfo *refresh = snapshot == NULL ? NULL :
+		find_refresh(relation, snapshot->id, false);
 	int64		time_ms;
 	TimestampTz time;
 

@@ -1,5 +1,5 @@
 /*
- * Telling the reader of an earlier version of a mirror how old it is.
+ * Finding the refresh behind a version of a mirror, and telling its reader how old that is.
  */
 #ifndef LAKE_REFRESH_TIME_H
 #define LAKE_REFRESH_TIME_H
@@ -9,5 +9,8 @@
 /* See ReplicaTableHooks.report_time.  Allocates in the current memory context. */
 extern void refresh_time_report(const LakeRelation *relation, const LakeSnapshot *snapshot,
 								int64 time_us);
+
+/* Has nothing but compaction followed the last refresh?  A table without snapshots passes. */
+extern bool refresh_wrote_all_rows(const LakeRelation *relation);
 
 #endif							/* LAKE_REFRESH_TIME_H */

@@ -607,9 +607,10 @@ attnum_list(const LakePlan *plan)
 		attnums = list_make1_int(SelfItemPointerAttributeNumber);
 	for (int i = 0; i < plan->relation->column_count; i++)
 	{
+		const LakeColumn *column = &plan->relation->columns[i];
 		AttrNumber	attnum = i + 1;
 
-		if (plan->relation->columns[i].field != NULL &&
+		if ((column->field != NULL || column->missing != NULL) &&
 			(whole_row ||
 			 bms_is_member(attnum - FirstLowInvalidHeapAttributeNumber,
 						   plan->attnums)))

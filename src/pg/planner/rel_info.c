@@ -3,17 +3,22 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "access/transam.h"
 #include "foreign/fdwapi.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
+#include "utils/rel.h"
 
 #include "compute/predicate.h"
+#include "pg/datum/domain_check.h"
 #include "pg/document/document_filter.h"
 #include "pg/pending/pending_view.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/quals/quals.h"
+#include "pg/relation/replica.h"
 #include "pg/util/runtime_pg.h"
 
 bool		plan_reads_lake = false;
@@ -103,6 +108,27 @@ plan_can_widen(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 	return can_translate(root, baserel, info, true) && scan_can_evaluate((Node *) info->clause);
 }
 
+/* May a scan run the user-defined code of a domain, which need not be safe in a worker? */
+static bool
+runs_user_code(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	bool		result = false;
+	LakeTableOptions options;
+
+	for (int i = 0; !result && i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Oid			type = TupleDescAttr(RelationGetDescr(rel), i)->atttypid;
+
+		result = type >= FirstNormalObjectId && domain_check_user_code(type).exists;
+	}
+	table_close(rel, NoLock);
+	if (!result)
+		return false;
+	options_parse_identity(GetForeignTable(relid)->options, &options);
+	return !options.shares_schema && !replica_table.is_replica(relid);
+}
+
 /*
  * Workers can read any committed version that the leader chooses, but cannot
  * see pending changes. plan_set_parallel_safety() further restricts paths
@@ -112,6 +138,8 @@ bool
 lakeIsForeignScanParallelSafe(PlannerInfo *root, RelOptInfo *rel,
 							  RangeTblEntry *rte)
 {
+	if (runs_user_code(rte->relid))
+		return false;
 	while (root->parent_root != NULL)
 		root = root->parent_root;
 	return root->parse->commandType == CMD_INSERT ?

@@ -35,6 +35,13 @@
 
 #define ESCAPE_PREFIX "lakefdw"
 
+/* What the error for a column without a field needs */
+typedef struct MissingColumn
+{
+	ColumnScope scope;
+	ColumnKey	key;
+} MissingColumn;
+
 static const LakeType string_type = {.kind = LAKE_STRING};
 static const LakeType int_type = {.kind = LAKE_INT};
 static const LakeType long_type = {.kind = LAKE_LONG};
@@ -623,11 +630,50 @@ binding_extend_field(const LakeField *field, const LakeType *wanted, int32 id)
 	return copy;
 }
 
-/* Returns the field to read for an attribute, or raises an error. */
-static const LakeField *
-bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attribute attribute)
+void
+binding_require_column(const LakeColumn *column)
 {
-	ColumnKey	key = {.attribute = NameStr(attribute->attname)};
+	LakeErrorContext error_context;
+
+	if (column->missing == NULL)
+		return;
+	lake_context_push(&error_context, OPENING_RELATION, column->missing->scope.relation_name);
+	throw_no_field(&column->missing->scope, &column->missing->key);
+	lake_context_pop(&error_context);
+}
+
+void
+binding_require_all(const LakeRelation *relation)
+{
+	for (int i = 0; i < relation->column_count; i++)
+		binding_require_column(&relation->columns[i]);
+}
+
+/*
+ * Marks a column as missing and returns true if another engine may have dropped its field.  That
+ * must not fail the statements that use only other columns.  A mirror needs them all.
+ */
+static bool
+mark_if_missing(const ColumnScope *scope, const LakeRelation *relation, const ColumnKey *key,
+				LakeColumn *column)
+{
+	MissingColumn *missing;
+
+	if (relation->is_replica || scope->table->format->commit_build == NULL ||
+		search_field(scope, key, false) != NULL)
+		return false;
+	missing = palloc(sizeof *missing);
+	*missing = (MissingColumn) {*scope, *key};
+	column->missing = missing;
+	return true;
+}
+
+/* Returns the field to read for an attribute, or NULL if it is missing, or raises an error. */
+static const LakeField *
+bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attribute attribute,
+			LakeColumn *column)
+{
+	ColumnKey	key = {.attribute = column->name};
 	const LakeField *field;
 
 	options_get_column(relation->relid, attribute->attnum, &key.column_name,
@@ -650,6 +696,8 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 					   scope->relation_name, key.attribute),
 				errdetail("The column was dropped or converted by another engine, or after the backup that this database was restored from."),
 				errhint("Call lake.abandon_mirror(), and read the cold rows through a new foreign table.  With the option as_of, it has the former columns."));
+	if (field == NULL && mark_if_missing(scope, relation, &key, column))
+		return NULL;
 	if (field == NULL)
 		field = binding_find_field(scope, &key, false);
 	field = field_to_read(scope, field, attribute);
@@ -749,8 +797,8 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		column->typmod = attribute->atttypmod;
 		column->collation = attribute->attcollation;
 		column->field = scope == NULL ? &unknown_field :
-			bind_column(scope, relation, attribute);
-		if (scope != NULL && is_inferred(scope->table))
+			bind_column(scope, relation, attribute, column);
+		if (scope != NULL && column->field != NULL && is_inferred(scope->table))
 			check_spellings(relation, column);
 	}
 	if (scope != NULL &&

@@ -58,11 +58,15 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
 
 /*
  * Fills in relation->columns, in the current memory context.  Raises the
- * errors of binding_find_field().  If scope is NULL, each column gets a field of
- * type "unknown".
+ * errors of binding_find_field(), except that a column which a lake table lacks is
+ * only marked as missing.  If scope is NULL, each column gets a field of type "unknown".
  */
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
+
+/* Raise 42703 if a column, or any column, is missing.  Call these before using its values. */
+extern void binding_require_column(const LakeColumn *column);
+extern void binding_require_all(const LakeRelation *relation);
 
 /*
  * Raises 42703 or 42804, worded like the executor's errors, unless a Var matches its table's

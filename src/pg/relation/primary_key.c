@@ -20,6 +20,7 @@
 #include "utils/varlena.h"
 
 #include "pg/datum/to_datum.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/primary_key.h"
 #include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
@@ -229,6 +230,7 @@ primary_key_of(const LakeRelation *relation)
 	{
 		const LakeColumn *column = &relation->columns[lfirst_int(cell) - 1];
 
+		binding_require_column(column);
 		fields[foreach_current_index(cell)] = column->field;
 		check_column(relation->relid, column->attnum, column->field, option != NULL);
 		if (primary_key_is_required(relation))

@@ -31,6 +31,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/seen_check.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -465,17 +466,34 @@ lake_relation_create(Oid relid, const LakeOpen *how)
 }
 
 void
+lake_relation_bind_columns(LakeRelation *relation, bool any_version)
+{
+	Relation	rel = table_open(relation->relid, NoLock);
+	ColumnScope scope = {
+		.table = relation->table,
+		.relation_name = relation->name,
+		.ids = binding_id_state(relation->table, relation->options->table_uuid),
+		.declared = relation_resolve(relation, &relation->options->selector).schema,
+		.read = relation->schema,
+		.in_history = any_version || relation->branch == NULL,
+		.any_version = any_version
+	};
+
+	binding_bind_columns(relation, &scope, RelationGetDescr(rel));
+	table_close(rel, NoLock);
+}
+
+void
 lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 				   const LakeOpen *how)
 {
-	Relation	rel = table_open(relation->relid, NoLock);
 	const LakeTableOptions *options = relation->options;
-	ColumnScope scope;
 	LakeVersion version;
 	LakeErrorContext error_context;
 
 	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	lake_relation_move(relation, handle);
+	seen_check_table(relation->relid, options, relation->table);
 
 	/* The error for an unknown version describes the table's history. */
 	if (relation->selector.kind != LAKE_SELECT_CURRENT)
@@ -490,18 +508,8 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 		version.is_branch ? relation->selector.ref : NULL;
 	privilege_protect_errors(relation);
 	if (!how->without_columns)
-	{
-		scope.table = relation->table;
-		scope.relation_name = relation->name;
-		scope.ids = binding_id_state(relation->table, options->table_uuid);
-		scope.declared = relation_resolve(relation, &options->selector).schema;
-		scope.read = version.schema;
-		scope.any_version = how->any_version;
-		scope.in_history = how->any_version || !version.is_branch;
-		binding_bind_columns(relation, &scope, RelationGetDescr(rel));
-	}
+		lake_relation_bind_columns(relation, how->any_version);
 	lake_context_pop(&error_context);
-	table_close(rel, NoLock);
 }
 
 void

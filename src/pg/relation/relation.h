@@ -30,7 +30,10 @@ typedef struct LakeColumn
 	Oid			type_oid;
 	int32		typmod;
 	Oid			collation;
-	const LakeField *field;		/* NULL if dropped or virtual */
+	const LakeField *field;		/* NULL if dropped, virtual or missing */
+
+	/* Set if the lake table has lost the field; see binding_require_column() */
+	const struct MissingColumn *missing;
 } LakeColumn;
 
 struct LakeRelation
@@ -146,8 +149,11 @@ extern void lake_relation_connect(LakeRelation *relation, Oid role, Oid user);
 extern void lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 							   const LakeOpen *how);
 
+/* Binds the columns of a relation that was opened without them.  See LakeOpen.any_version. */
+extern void lake_relation_bind_columns(LakeRelation *relation, bool any_version);
+
 /*
- * Replaces that step if the table cannot be read.  The relation gets no table,
+ * Replaces lake_relation_bind() if the table cannot be read.  The relation gets no table,
  * snapshot or schema, and the fields of its columns have the type "unknown".
  */
 extern void lake_relation_bind_declared(LakeRelation *relation);

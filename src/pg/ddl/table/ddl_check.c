@@ -585,7 +585,7 @@ shows_other_rows(const TableChange *change)
 {
 	static const char *const harmless[] = {
 		"schema_changes", "table_uuid", "partition_by", "sort_by", "format_version", "primary_key",
-		"primary_key_name", "enforce_key", "table_settings"
+		"primary_key_name", "enforce_key", "table_settings", "leftover"
 	};
 	List	   *before = change->before.options;
 	List	   *after = change->after.options;

@@ -66,6 +66,7 @@
 typedef struct LakeModify
 {
 	LakeRelation *relation;
+	ResultRelInfo *checked;		/* see checked_result() */
 	PendingTable *table;
 	Inserter   *inserter;		/* NULL unless inserting */
 	ModifyTableState *insert_state; /* the inserting node */
@@ -613,6 +614,15 @@ prefetch_source(const TupleTableSlot *source)
 		__builtin_prefetch((void *) (ahead + i * line_size));
 }
 
+/* Returns the row_check_target().  PostgreSQL completes the original only after we have begun. */
+static inline ResultRelInfo *
+checked_result(LakeModify *modify, EState *estate, ResultRelInfo *result)
+{
+	if (unlikely(modify->checked == NULL))
+		modify->checked = row_check_target(estate, result, modify->relation);
+	return modify->checked;
+}
+
 TupleTableSlot *
 lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
@@ -620,7 +630,7 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 	LakeModify *modify = result->ri_FdwState;
 
 	prefetch_source(plan_slot);
-	row_check_insert(modify->insert_state, result, slot, plan_slot);
+	row_check_insert(modify->insert_state, checked_result(modify, estate, result), slot, plan_slot);
 	if (unlikely(modify->upsert != NULL) && upsert_resolve(modify->upsert, &slot))
 		return slot;
 	if (likely(!modify->relation->is_replica))
@@ -663,7 +673,7 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 	LakeModify *modify = result->ri_FdwState;
 	RowNumber	number = row_number(modify, plan_slot);
 
-	row_check_update(estate, result, slot);
+	row_check_update(estate, checked_result(modify, estate, result), slot);
 	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
 		return NULL;
 	row_updater_add(modify->updater, number, slot, result->ri_oldTupleSlot);

@@ -12,6 +12,7 @@
 #include "utils/rel.h"
 
 #include "pg/executor/modify/row_check.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 
 /* Has this transaction moved the row that MERGE has matched in a heap partition? */
@@ -54,6 +55,40 @@ bool
 row_may_have_moved(ModifyTableState *state, TupleTableSlot *plan_slot)
 {
 	return (possible_commands(state, plan_slot) & MERGE_UPDATE) != 0;
+}
+
+/*
+ * A row can have no value for a column that another engine has dropped.  ExecConstraints() finds
+ * the constraints in the relation's descriptor, so it gets a copy of both.
+ */
+ResultRelInfo *
+row_check_target(EState *estate, ResultRelInfo *result, const LakeRelation *relation)
+{
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	TupleDesc	desc = NULL;
+	ResultRelInfo *target = result;
+
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		if (relation->columns[i].missing == NULL)
+			continue;
+		if (desc == NULL)
+			desc = CreateTupleDescCopyConstr(RelationGetDescr(result->ri_RelationDesc));
+		TupleDescAttr(desc, i)->attnotnull = false;
+	}
+	if (desc != NULL)
+	{
+		/* Have this cached in the original, which would free it. */
+		if (result->ri_RelationDesc->rd_rel->relispartition)
+			(void) trusted_partition_qual(relation->relid);
+		target = palloc(sizeof *target);
+		*target = *result;
+		target->ri_RelationDesc = palloc(sizeof(RelationData));
+		*target->ri_RelationDesc = *result->ri_RelationDesc;
+		target->ri_RelationDesc->rd_att = desc;
+	}
+	MemoryContextSwitchTo(caller);
+	return target;
 }
 
 void

@@ -6,6 +6,15 @@
 
 #include "nodes/execnodes.h"
 
+#include "pg/relation/relation.h"
+
+/*
+ * Returns what to pass as "result" to the checks below: result itself, or a copy in the query's
+ * memory without the NOT NULL constraints of the relation's missing columns.
+ */
+extern ResultRelInfo *row_check_target(EState *estate, ResultRelInfo *result,
+									   const LakeRelation *relation);
+
 /*
  * Does the row to be inserted come from another partition?  Before PostgreSQL 17, this is also
  * true if a concurrent change has turned a match of MERGE into an INSERT.

@@ -25,11 +25,11 @@ typedef struct RowField
 	const LakeVector *default_value;	/* write default, or NULL */
 } RowField;
 
-/* A metadata column, such as _file, which must be NULL in a new row */
+/* A metadata column, such as _file, or a missing one.  It must be NULL in a new row. */
 typedef struct ReservedAttribute
 {
 	int			attribute;
-	const char *name;
+	LakeColumn	column;
 } ReservedAttribute;
 
 struct RowWriter
@@ -43,13 +43,14 @@ struct RowWriter
 	ReservedAttribute *reserved;
 };
 
-/* Reports an attempt to write to a metadata column. */
+/* Reports an attempt to write to such a column. */
 static pg_noinline void
-throw_reserved(const char *name)
+throw_reserved(const LakeColumn *column)
 {
+	binding_require_column(column);
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("cannot write to metadata column \"%s\"", name),
+			errmsg("cannot write to metadata column \"%s\"", column->name),
 			errhint("List the other columns in the statement."));
 }
 
@@ -119,16 +120,17 @@ add_column(RowWriter *writer, const LakeRelation *relation,
 {
 	ReservedAttribute *reserved;
 
-	if (!is_reserved(column->field))
+	if (column->missing == NULL && !is_reserved(column->field))
 	{
 		bind_field(writer, relation, schema, column);
 		return;
 	}
 	if (is_assigned)
-		throw_reserved(column->name);
+		throw_reserved(column);
 	reserved = &writer->reserved[writer->reserved_count++];
 	reserved->attribute = column->attnum - 1;
-	reserved->name = pstrdup(column->name);
+	reserved->column = *column;
+	reserved->column.name = pstrdup(column->name);
 }
 
 /* Sets up the default for a field that has no column. */
@@ -166,7 +168,7 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 	{
 		const LakeColumn *column = &relation->columns[i];
 
-		if (column->field != NULL &&
+		if ((column->field != NULL || column->missing != NULL) &&
 			(columns == NULL || bms_is_member(column->attnum, columns)))
 			add_column(writer, relation, schema, column, columns != NULL);
 	}
@@ -200,7 +202,7 @@ check_reserved(const RowWriter *writer, const TupleTableSlot *slot)
 	for (int i = 0; i < writer->reserved_count; i++)
 	{
 		if (!slot->tts_isnull[writer->reserved[i].attribute])
-			throw_reserved(writer->reserved[i].name);
+			throw_reserved(&writer->reserved[i].column);
 	}
 }
 

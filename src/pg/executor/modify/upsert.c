@@ -46,6 +46,7 @@
 #include "pg/pending/pending_log.h"
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/volatility.h"
+#include "pg/relation/column_binding.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
@@ -134,6 +135,7 @@ struct Upsert
 	bool		has_insert_trigger; /* is there one AFTER each row? */
 	bool		changes_keys;
 	OldRowProjection *returning;	/* NULL until it is needed */
+	ResultRelInfo *checked;		/* see row_check_target(); NULL until needed */
 };
 
 /* ---- planning ---- */
@@ -611,7 +613,9 @@ update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *old)
 	new->tts_tableOid = old->tts_tableOid;
 	if (constraints != NULL && constraints->has_generated_stored)
 		ExecComputeStoredGenerated(result, estate, new, CMD_UPDATE);
-	row_check_update(estate, result, new);
+	if (upsert->checked == NULL)
+		upsert->checked = row_check_target(estate, result, upsert->key->relation);
+	row_check_update(estate, upsert->checked, new);
 
 	/* The expressions and triggers may have run other commands. */
 	is_undisturbed = window_is_current(upsert);
@@ -707,6 +711,21 @@ needs_old_value(const Upsert *upsert, AttrNumber attnum)
 	return bms_is_member(attnum - offset, used) || bms_is_member(-offset, used);
 }
 
+/* Can the statement, a view or a trigger see the old value of a column? */
+static bool
+shows_old_value(const Upsert *upsert, AttrNumber attnum)
+{
+	const ModifyTable *plan = (ModifyTable *) upsert->state->ps.plan;
+	int			offset = FirstLowInvalidHeapAttributeNumber;
+	Bitmapset  *used = NULL;
+
+	pull_varattnos((Node *) list_make4(plan->onConflictSet, plan->onConflictWhere,
+									   plan->returningLists, plan->withCheckOptionLists),
+				   upsert->result->ri_RangeTableIndex, &used);
+	return upsert->result->ri_TrigDesc != NULL || bms_is_member(attnum - offset, used) ||
+		bms_is_member(-offset, used);
+}
+
 static void
 add_column(Upsert *upsert, const LakeColumn *column)
 {
@@ -740,6 +759,8 @@ choose_columns(Upsert *upsert)
 	upsert->key_row = row_buffer_create(lake_current_arena(), schema);
 	for (int i = 0; upsert->needs_rows && i < relation->column_count; i++)
 	{
+		if (relation->columns[i].missing != NULL && shows_old_value(upsert, i + 1))
+			binding_require_column(&relation->columns[i]);
 		if (relation->columns[i].field != NULL && !bms_is_member(i + 1, key_columns) &&
 			needs_old_value(upsert, i + 1))
 			add_column(upsert, &relation->columns[i]);

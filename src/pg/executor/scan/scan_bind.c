@@ -37,6 +37,7 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/scan_translate.h"
 #include "pg/pushdown/plan_private.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
@@ -243,10 +244,12 @@ returned_attnums(const LakeScan *scan)
 
 /* Returns the converter for a column, creating it on first use. */
 static ColumnConverter *
-converter(LakeScan *scan, const LakeColumn *column)
+converter(LakeScan *scan, const LakeColumn *column, bool is_unused)
 {
 	ColumnConverter **entry = &scan->version.converters[column->attnum - 1];
 	const LakeRelation *relation = scan->version.relation;
+	bool		validates = strings_equal(scan->node->ss.ps.state->es_sourceText,
+										  VALIDATION_QUERY_TEXT);
 
 	if (*entry == NULL)
 	{
@@ -262,8 +265,12 @@ converter(LakeScan *scan, const LakeColumn *column)
 			text_form_has_spellings(column->field->type, column->type_oid) &&
 			primary_key_is_enforced(relation) && primary_key_has_column(relation, column))
 			text_form_require_canonical(*entry);
+
+		/* Reading a table that PostgreSQL defines runs no user-defined code. */
+		if (!validates && !is_unused && !relation->options->shares_schema && !relation->is_replica)
+			column_converter_check_all(*entry);
 	}
-	if (strings_equal(scan->node->ss.ps.state->es_sourceText, VALIDATION_QUERY_TEXT))
+	if (validates)
 		column_converter_validate(*entry);
 	return *entry;
 }
@@ -298,14 +305,16 @@ bind_columns(LakeScan *scan)
 		}
 		source = &scan->version.relation->columns[attnum - 1];
 		column->attribute = scan->is_exact ? position++ : attnum - 1;
+		if (!list_member_int(unused, attnum))
+			binding_require_column(source);
 		/* A column that has been dropped since planning reads as NULL. */
 		if (source->field == NULL)
 			continue;
 		column->source = source;
 		column->input = scan->binding.column_count;
 		scan->binding.inputs = lappend(scan->binding.inputs, (void *) source->field);
-		column->converter = converter(scan, source);
 		column->is_unused = list_member_int(unused, attnum);
+		column->converter = converter(scan, source, column->is_unused);
 		if (column->is_unused)
 			column_converter_ignore_domains(column->converter);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);

@@ -33,6 +33,7 @@
 #include "iceberg/metadata/partition_spec.h"
 #include "pg/functions/arguments.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/lookahead.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -193,6 +194,28 @@ lock_promptly(TableSummary *summary)
 							 GUC_ACTION_LOCAL, true, 0, false);
 }
 
+/* lake_try callback: raises the error that SELECT * would get for the columns of a LakeRelation. */
+static void
+check_columns(void *arg)
+{
+	LakeRelation relation = *(const LakeRelation *) arg;
+
+	lake_relation_bind_columns(&relation, false);
+	binding_require_all(&relation);
+}
+
+/* Shows that error beside the totals.  Mirrors and plain files follow other rules. */
+static void
+summarize_columns(TableSummary *summary, const LakeRelation *relation)
+{
+	const ErrorData *error = relation->is_replica || relation->table->format->commit_build == NULL ?
+		NULL : lake_try(check_columns, unconstify(LakeRelation *, relation));
+
+	summary->nulls[SUMMARY_ERROR] = error == NULL;
+	if (error != NULL)
+		summary->values[SUMMARY_ERROR] = CStringGetTextDatum(error_text(error));
+}
+
 /* Fills in the TableSummary of a locked table. */
 static void
 read_summary(void *arg)
@@ -216,7 +239,7 @@ read_summary(void *arg)
 	summary->values[SUMMARY_LAST_COMMIT] = TimestampTzGetDatum(time);
 	summary->nulls[SUMMARY_SNAPSHOT_ID] = snapshot == NULL;
 	summary->values[SUMMARY_SNAPSHOT_ID] = Int64GetDatum(totals.id);
-	summary->nulls[SUMMARY_ERROR] = true;
+	summarize_columns(summary, relation);
 	summary->is_remote = relation->access[0] != '\0';
 	summary->format = relation->table->format->name;
 }

@@ -4,6 +4,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
 #include "catalog/heap.h"
 #include "catalog/objectaddress.h"
@@ -13,9 +14,12 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
+#include "pg/csv_json/text_format.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/ddl_directories.h"
+#include "pg/ddl/ddl_seen.h"
 #include "pg/ddl/import.h"
 #include "pg/ddl/table/ddl_bind.h"
 #include "pg/functions/arguments.h"
@@ -23,7 +27,10 @@
 #include "pg/functions/manage/sync_table.h"
 #include "pg/functions/manage/type_drift.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/seen_check.h"
+#include "pg/relation/seen_columns.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -39,6 +46,8 @@ typedef struct SchemaSync
 	Oid			relid;
 	bool		is_trial;		/* only find out what there is to do? */
 	const LakeSchema *previous; /* set only by sync_all_columns() */
+	bool		is_requested;	/* has lake.sync_table() named the table? */
+	bool		defines_table;	/* is it managed, and shares its schema? */
 	bool		needs_change;
 	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
@@ -47,6 +56,8 @@ typedef struct SchemaSync
 	const LakeSchema *const *schemas;	/* current and earlier ones */
 	int			column_count;
 	ColumnDefinition *columns;	/* as bound before any change */
+	const SeenColumns *seen;	/* likewise */
+	Bitmapset  *bound;			/* indexes of the fields that have a column */
 } SchemaSync;
 
 /* Records an action; see ColumnAction. */
@@ -136,6 +147,14 @@ drop_columns(SchemaSync *sync, bool is_allowed)
 	}
 }
 
+static bool
+is_inherited(Oid relid, AttrNumber attnum)
+{
+	HeapTuple	row = SearchSysCacheCopyAttNum(relid, attnum);
+
+	return row != NULL && ((Form_pg_attribute) GETSTRUCT(row))->attinhcount > 0;
+}
+
 /*
  * Returns the new name for a column that has a former name of its field, or
  * NULL.  Any other name was chosen locally.
@@ -148,6 +167,10 @@ new_name(const SchemaSync *sync, const ColumnDefinition *column)
 
 	if (name[0] == '\0' || strlen(name) >= NAMEDATALEN ||
 		strcmp(name, column->key.attribute) == 0 || SystemAttributeByName(name) != NULL)
+		return NULL;
+
+	/* An inherited column has the name that its parent gives it. */
+	if (is_inherited(sync->relid, (AttrNumber) (column - sync->columns + 1)))
 		return NULL;
 	for (int i = 0; i < sync->schema_count; i++)
 	{
@@ -286,19 +309,14 @@ relax_column(SchemaSync *sync, int index)
 	}
 }
 
-/* Adds a column for a field, unless there is one. */
+/* Adds a column for a field of the declared schema. */
 static void
-add_column(SchemaSync *sync, const LakeField *field)
+add_column(SchemaSync *sync, int index)
 {
+	const LakeField *field = &sync->scope->declared->fields[index];
 	const char *definition;
 	const char *name;
 
-	lake_check_interrupts();
-	for (int i = 0; i < sync->column_count; i++)
-	{
-		if (sync->columns[i].field != NULL && sync->columns[i].field->id == field->id)
-			return;
-	}
 	definition = import_column_definition(sync->scope->table, field, get_rel_name(sync->relid),
 										  &name);
 	if (definition == NULL)
@@ -309,9 +327,65 @@ add_column(SchemaSync *sync, const LakeField *field)
 		return;
 	}
 	alter_table(sync, psprintf("ADD COLUMN %s", definition));
+	sync->bound = bms_add_member(sync->bound, index);
 	if (!sync->is_trial)
 		report(sync, "add", name, format_type_be(get_atttype(sync->relid,
 															 get_attnum(sync->relid, name))));
+}
+
+/*
+ * Should a field without a column get one?  The author of a change that sync_all_columns() follows
+ * has seen the previous schema.  ADD COLUMN cannot show a field of a managed table, so
+ * lake.sync_table() adds them all.
+ */
+static bool
+is_wanted(const SchemaSync *sync, const LakeField *field, FieldVerdict verdict)
+{
+	if (verdict == FIELD_IS_NEW || verdict == FIELD_WAS_SHOWN)
+		return true;
+	if (sync->previous == NULL)
+		return sync->defines_table && sync->is_requested;
+	return lake_schema_find_id(sync->previous, field->id) == NULL &&
+		(sync->defines_table || verdict == FIELD_MAY_BE_HIDDEN);
+}
+
+/* Adds the fields that have no column, except for those that were or may have been left out. */
+static void
+add_columns(SchemaSync *sync)
+{
+	const LakeSchema *schema = sync->scope->declared;
+	const FieldVerdict *verdicts = seen_columns_judge(sync->seen, sync->scope->table, schema);
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const LakeField *field = &schema->fields[i];
+
+		lake_check_interrupts();
+		if (bms_is_member(i, sync->bound))
+			continue;
+		if (is_wanted(sync, field, verdicts[i]))
+			add_column(sync, i);
+		else if (sync->previous == NULL && verdicts[i] == FIELD_MAY_BE_HIDDEN)
+			report(sync, "skip", name_from_lake(field->name),
+				   psprintf("it may have been hidden on purpose; use %s to show it",
+							sync->defines_table ? "lake.sync_table()" : "ADD COLUMN"));
+	}
+}
+
+/* Records the fields, so that the next call recognizes those that have been renamed since. */
+static void
+record_fields(SchemaSync *sync)
+{
+	const ColumnScope *scope = sync->scope;
+	const SeenColumns *seen;
+
+	if (format_is_text(scope->table->format))
+		return;
+	seen = seen_columns_advance(sync->seen, scope->table, scope->declared, sync->bound);
+	if (sync->is_trial)
+		sync->needs_change |= !seen_columns_is_stored(sync->relid, seen);
+	else
+		seen_columns_store(sync->relid, seen);
 }
 
 void
@@ -349,6 +423,11 @@ open_table(SchemaSync *sync)
 	PopActiveSnapshot();
 	if (change->after.error != NULL)
 		ReThrowError(change->after.error);
+	seen_check_table(sync->relid, &change->after.parsed, change->after.scope.table);
+	sync->seen = ddl_seen_columns(change, &change->after);
+	sync->defines_table = change->after.parsed.shares_schema &&
+		managed_is_recorded(&change->after.parsed);
+	sync->bound = ddl_bound_fields(change);
 	sync->scope = &change->after.scope;
 	sync->columns = change->after.columns;
 	sync->column_count = change->column_count;
@@ -374,8 +453,9 @@ follow_columns(SchemaSync *sync, bool adds, bool drops)
 		if (sync->columns[i].field != NULL)
 			relax_column(sync, i);
 	}
-	for (int i = 0; adds && i < sync->scope->declared->field_count; i++)
-		add_column(sync, &sync->scope->declared->fields[i]);
+	if (adds)
+		add_columns(sync);
+	record_fields(sync);
 }
 
 static void
@@ -401,9 +481,9 @@ sync_columns_needed(Oid relid, List **skipped)
 }
 
 static List *
-run_sync(Oid relid, bool adds, bool drops, const LakeSchema *previous)
+run_sync(SchemaSync sync, bool adds, bool drops)
 {
-	SchemaSync	sync = {.relid = relid, .previous = previous};
+	Oid			relid = sync.relid;
 	SavedIdentity caller;
 
 	sync_lock_table(relid, ShareUpdateExclusiveLock);
@@ -431,15 +511,15 @@ run_sync(Oid relid, bool adds, bool drops, const LakeSchema *previous)
 }
 
 List *
-sync_columns(Oid relid, bool adds, bool drops)
+sync_columns(Oid relid)
 {
-	return run_sync(relid, adds, drops, NULL);
+	return run_sync((SchemaSync) {.relid = relid}, true, true);
 }
 
 void
 sync_all_columns(Oid relid, const LakeSchema *previous)
 {
-	(void) run_sync(relid, true, true, previous);
+	(void) run_sync((SchemaSync) {.relid = relid, .previous = previous}, true, true);
 }
 
 Datum
@@ -450,7 +530,8 @@ lakefdw_sync_table(PG_FUNCTION_ARGS)
 	change_check_command("lake.sync_table()");
 	arguments_require(fcinfo, PG_NARGS());
 	InitMaterializedSRF(fcinfo, 0);
-	actions = sync_columns(PG_GETARG_OID(0), PG_GETARG_BOOL(1), PG_GETARG_BOOL(2));
+	actions = run_sync((SchemaSync) {.relid = PG_GETARG_OID(0), .is_requested = true},
+					   PG_GETARG_BOOL(1), PG_GETARG_BOOL(2));
 	foreach_ptr(const ColumnAction, row, actions)
 	{
 		const char *texts[] = {row->action, row->column, row->detail};

@@ -22,17 +22,17 @@ typedef struct ColumnAction
 /* Locks a relation.  Raises an error unless it is a lake table that the user owns. */
 extern void sync_lock_table(Oid relid, LOCKMODE mode);
 
-/* Does the work of lake.sync_table(), and returns its ColumnActions. */
-extern List *sync_columns(Oid relid, bool adds, bool drops);
+/* Adds, changes and drops the columns of a table as needed, and returns the ColumnActions. */
+extern List *sync_columns(Oid relid);
 
 /*
- * Would sync_columns(relid, true, true) change the table?  If not, sets *skipped to
+ * Would sync_columns() change the table?  If not, sets *skipped to
  * what it would return.  This takes only AccessShareLock, and releases it.
  */
 extern bool sync_columns_needed(Oid relid, List **skipped);
 
 /*
- * Like sync_columns(relid, true, true), but also retypes the columns with types of the user's
+ * Like sync_columns(), but also retypes the columns with types of the user's
  * choice if their lake types have been replaced since the schema "previous".
  * Raises an error instead of skipping a change.
  */

@@ -25,6 +25,7 @@
 #include "pg/history/common/restored_ids.h"
 #include "pg/history/merge/row_change.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -202,6 +203,7 @@ find_goal(void *arg)
 		const LakeRelation *relation = lake_relation_open(search->relid, &how);
 		const LakeField *field = relation->columns[search->column->attnum - 1].field;
 
+		binding_require_column(&relation->columns[search->column->attnum - 1]);
 		ignore_outliers(search, relation, field);
 		if (search->goal > search->start)
 			pass_ranges(search, relation, field);

@@ -21,9 +21,11 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/ddl/type_users.h"
+#include "pg/mirror/boundary.h"
 #include "pg/mirror/ddl/before_command.h"
 #include "pg/mirror/ddl/dropped_source.h"
 #include "pg/mirror/ddl/follow_columns.h"
+#include "pg/mirror/ddl/former_mirror.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -284,6 +286,8 @@ end_with_source(Mirror *mirror, Snapshot snapshot, bool survives)
 	if (relation_exists(mirror->target) &&
 		(source == NULL || ((Form_pg_class) GETSTRUCT(source))->relrowsecurity))
 		mirror_store(&restricted);
+	if (survives && mirror->phase == MIRROR_PLAIN)
+		former_mirror_mark(mirror->target);
 	if (survives)
 		ereport(NOTICE,
 				errmsg("mirror \"%s\" remains as an independent lake table",
@@ -336,10 +340,16 @@ source_leaves(const Node *statement, Oid source)
 	ends_now = IsA(statement, DropOwnedStmt);
 	if (survives)
 	{
+		/* The last refresh makes all rows of a tiered mirror cold. */
+		bool		has_only_hot_rows = mirror->phase == MIRROR_TIERED &&
+			!mirror_has_cold_rows(mirror);
+
 		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
 		mirror_check_not_nested();
 		if (!dropped_source_write(mirror))
 			ends_now = true;
+		if (has_only_hot_rows)
+			former_mirror_mark(mirror->target);
 		if (is_tiered(mirror))
 			remember_leaving(statement, list_make1_oid(source));
 	}

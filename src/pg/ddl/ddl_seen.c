@@ -1,0 +1,294 @@
+/*
+ * Recording which lake tables and columns DDL commands have mapped or left out.
+ *
+ * seen_tables.c and seen_columns.c explain the records.  A restore makes none, because it must not
+ * read the lake.  They arrive with the dump's data, and are treated as unknown until then.
+ */
+#include "postgres.h"
+
+#include "catalog/namespace.h"
+#include "catalog/pg_class.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+
+#include "base/text.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/csv_json/text_format.h"
+#include "pg/ddl/ddl_event.h"
+#include "pg/ddl/ddl_seen.h"
+#include "pg/ddl/import.h"
+#include "pg/pending/open_relation.h"
+#include "pg/relation/lookahead.h"
+#include "pg/relation/managed_record.h"
+#include "pg/relation/seen_columns.h"
+#include "pg/relation/seen_tables.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+/* How long IMPORT waits for a table that it leaves out */
+#define LEFT_OUT_WAIT_MS 2000
+
+/* ---- foreign tables ---- */
+
+SeenColumns *
+ddl_seen_columns(const TableChange *change, const TableDefinition *definition)
+{
+	List	   *keys = NIL;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (definition->columns[i].is_stored)
+			keys = lappend(keys, &definition->columns[i].key);
+	}
+	return seen_columns_read(change->relid, keys);
+}
+
+Bitmapset *
+ddl_bound_fields(const TableChange *change)
+{
+	Bitmapset  *bound = NULL;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const LakeField *field = change->after.columns[i].field;
+		int			index = field == NULL ? -1 :
+			binding_field_index(change->after.scope.declared, field->id);
+
+		if (index >= 0)
+			bound = bms_add_member(bound, index);
+	}
+	return bound;
+}
+
+/* Has ddl_bind() found a schema of its own?  That of CSV files just repeats the columns. */
+static bool
+has_schema(const TableChange *change)
+{
+	const LakeTable *table = change->after.scope.table;
+
+	return change->after.error == NULL && table != NULL && !format_is_text(table->format);
+}
+
+static SeenColumns *
+advance(const TableChange *change, const SeenColumns *seen)
+{
+	return seen_columns_advance(seen, change->after.scope.table, change->after.scope.declared,
+								ddl_bound_fields(change));
+}
+
+/*
+ * Records that the schema maps a lake table.  A fixed version does not stand for the table, and a
+ * managed one goes with its foreign table.
+ */
+static void
+record_table(Oid relid, const char *uuid)
+{
+	SeenTable	seen = {.state = SEEN_MAPPED, .uuid = uuid == NULL ? "" : uuid};
+	LakeTableOptions options;
+
+	options_get_table(relid, &options);
+	if (managed_is_recorded(&options) || options.metadata_location != NULL ||
+		options.selector.kind != LAKE_SELECT_CURRENT ||
+		get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+		return;
+	seen.place = seen_place_of(relid, &options);
+	seen_tables_store(&seen);
+}
+
+/* Likewise after ddl_bind().  No catalog lists plain files, or a path that has no table. */
+static void
+record_mapping(const TableChange *change)
+{
+	const LakeTable *table = change->after.scope.table;
+
+	if (ddl_get_option(change->after.options, "format") == NULL ||
+		(table != NULL && table->format->commit_build != NULL))
+		record_table(change->relid, table == NULL ? NULL : table->uuid);
+}
+
+void
+ddl_seen_created(const TableChange *change, bool imports_columns)
+{
+	const SeenColumns first = {.is_complete = imports_columns};
+
+	/*
+	 * A table that was dropped without an event trigger can have had this
+	 * OID.
+	 */
+	if (session_restores_dump())
+	{
+		seen_columns_store(change->relid, NULL);
+		return;
+	}
+	seen_columns_store(change->relid, has_schema(change) ? advance(change, &first) : &first);
+	record_mapping(change);
+}
+
+void
+ddl_seen_altered(const TableChange *change)
+{
+	if (!has_schema(change))
+		return;
+	seen_columns_store(change->relid, advance(change, ddl_seen_columns(change, &change->before)));
+	record_mapping(change);
+}
+
+void
+ddl_seen_dropped(void)
+{
+	/* Our own update script may not have created the table yet. */
+	if (creating_extension || !extension_is_supported())
+		return;
+	foreach_ptr(const ObjectAddress, object, ddl_event_objects(EVENT_DROPPED))
+	{
+		if (object->classId == RelationRelationId && object->objectSubId == 0)
+			seen_columns_store(object->objectId, NULL);
+	}
+}
+
+/* ---- IMPORT FOREIGN SCHEMA ---- */
+
+void
+ddl_seen_imported(const List *relids)
+{
+	foreach_oid(relid, relids)
+	{
+		const char *uuid;
+
+		if (!is_lake_foreign_table(relid))
+			continue;
+		uuid = options_find(GetForeignTable(relid)->options, "table_uuid");
+		seen_columns_store(relid, seen_columns_of_import(uuid, seen_columns_keys(relid)));
+		record_table(relid, uuid);
+	}
+}
+
+/* A table that IMPORT leaves out */
+typedef struct LeftOutTable
+{
+	ImportTarget *target;
+	SeenTable	seen;
+	bool		needs_uuid;
+} LeftOutTable;
+
+static void
+rehearse_left_out(void *arg)
+{
+	const LeftOutTable *table = arg;
+
+	if (table->needs_uuid)
+		import_rehearse(table->target);
+}
+
+/* lake_try callback: sets the UUID of a LeftOutTable. */
+static void
+find_uuid(void *arg)
+{
+	LeftOutTable *table = arg;
+
+	table->seen.uuid = import_uuid(table->target);
+}
+
+/* Stores a LeftOutTable.  Its errors are ignored, since they may be why it was left out. */
+static void
+record_left_out(void *arg)
+{
+	LeftOutTable *table = arg;
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake import",
+											   ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(work);
+
+	if (table->needs_uuid)
+		(void) lake_try_briefly(find_uuid, table, LEFT_OUT_WAIT_MS);
+	seen_tables_store(&table->seen);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(work);
+}
+
+/* Returns the names and paths of the tables that a place's schema maps in its namespace. */
+static List *
+mapped_names(SeenPlace place)
+{
+	Oid			schema = get_namespace_oid(place.schema, false);
+	List	   *names = NIL;
+
+	foreach_oid(relid, foreign_tables_list(get_foreign_server_oid(place.server, false)))
+	{
+		LakeTableOptions options;
+
+		if (get_rel_namespace(relid) != schema || !is_lake_foreign_table(relid))
+			continue;
+		options_parse_identity(GetForeignTable(relid)->options, &options);
+		if (options.location != NULL || strings_equal(options.name_space, place.ident.name_space))
+			names = lappend(names, unconstify(char *, options.table));
+	}
+	return names;
+}
+
+static bool
+has_name(const List *names, const char *wanted)
+{
+	CHECK_FOR_INTERRUPTS();
+	foreach_ptr(const char, name, names)
+	{
+		if (strings_equal(name, wanted))
+			return true;
+	}
+	return false;
+}
+
+/* Records the names in EXCEPT, whose tables may be between a writer's DROP and CREATE. */
+static void
+record_names(const ImportForeignSchemaStmt *stmt, SeenPlace place, const List *mapped)
+{
+	foreach_ptr(const RangeVar, name, stmt->table_list)
+	{
+		place.ident.name = name_to_lake(name->relname);
+		if (!has_name(mapped, place.ident.name))
+			seen_tables_store(&(SeenTable) {.place = place, .state = SEEN_LEFT_OUT, .uuid = ""});
+	}
+}
+
+/*
+ * Once the namespace is known, LIMIT TO only adds tables.  The first one would be slow if it loaded
+ * a large namespace, so it then leaves the UUIDs to the first synchronization.
+ */
+void
+ddl_seen_left_out(const ImportForeignSchemaStmt *stmt, Catalog *catalog, List *left_out)
+{
+	SeenPlace	place = {
+		.server = stmt->server_name, .schema = stmt->local_schema,
+		.ident.name_space = name_to_lake(stmt->remote_schema)
+	};
+	bool		is_limited = stmt->list_type == FDW_IMPORT_SCHEMA_LIMIT_TO;
+	bool		needs_uuid = !is_limited || list_length(left_out) <= LOOKAHEAD_TABLES ||
+		!import_is_remote(catalog);
+	List	   *tables = NIL;
+	List	   *mapped;
+
+	if ((is_limited && seen_namespace_is_known(place)) || strcmp(place.schema, "pg_temp") == 0)
+		return;
+	mapped = mapped_names(place);
+	if (stmt->list_type == FDW_IMPORT_SCHEMA_EXCEPT)
+		record_names(stmt, place, mapped);
+	foreach_ptr(ImportTarget, target, left_out)
+	{
+		LeftOutTable table = {
+			.target = target, .seen = {.place = place, .state = SEEN_LEFT_OUT},
+			.needs_uuid = needs_uuid
+		};
+
+		table.seen.place.ident.name = name_to_lake(target->name);
+		if (!has_name(mapped, target->location != NULL ? target->location :
+					  table.seen.place.ident.name))
+			tables = lappend_copy(tables, table);
+	}
+	lookahead_run(tables, import_is_remote(catalog) && needs_uuid ? rehearse_left_out : NULL,
+				  record_left_out, LEFT_OUT_WAIT_MS, &catalog->store->counters);
+	seen_namespace_store(place);
+}
