@@ -133,18 +133,27 @@ COMMENT ON TABLE lake_private.seen_columns IS
   'internal: the lake columns that each foreign table shows or leaves out';
 CREATE INDEX seen_columns_relid ON lake_private.seen_columns (relid);
 
--- Default privileges may have granted these tables to other roles.
+-- Protect the new tables like the other private ones, and undo any default privileges.
 DO $$
 DECLARE
+  rel pg_catalog.regclass;
   grantee pg_catalog.text;
 BEGIN
-  FOR grantee IN
-    SELECT DISTINCT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-    FROM pg_class c, aclexplode(c.relacl) a
-    WHERE c.oid = 'lake_private.seen_tables'::regclass AND a.grantee <> c.relowner
+  FOREACH rel IN ARRAY '{lake_private.seen_tables,lake_private.seen_columns}'::regclass[]
   LOOP
-    EXECUTE format('REVOKE ALL ON lake_private.seen_tables, lake_private.seen_columns FROM %s',
-      grantee);
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
+      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON %s
+      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_discard_row()', rel);
+    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
+      ENABLE REPLICA TRIGGER discard_row', rel);
+    FOR grantee IN
+      SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+      FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
+      WHERE c.oid = rel AND a.grantee <> c.relowner
+    LOOP
+      EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
+    END LOOP;
   END LOOP;
 END
 $$;

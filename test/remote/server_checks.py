@@ -125,19 +125,19 @@ class Sync(CatalogTest):
         self.importing = f"IMPORT FOREIGN SCHEMA {self.name} %s FROM SERVER {self.name} INTO {self.name}"
 
     def test_table_that_cannot_be_loaded_is_skipped(self):
-        self.add_tables("odd")
+        self.add_tables("odd", "u")
         for status in 400, 403, 404, 500:
-            new = f"u{status}"
-            self.add_tables(new)
             self.rest.clear()
             self.refuse("GET .*/tables/odd", status)
-            self.assertEqual(sorted(self.db.run(self.sync)), [("odd", "skip"), (new, "import")])
-            self.db.run(f"DROP FOREIGN TABLE {new}")
-            self.assertFails(self.importing % f"LIMIT TO (odd, {new})", "58030|28000|42P01", "odd")
-            self.db.run(self.importing % "EXCEPT (t)")
+
+            # A foreign table that was dropped for good would stay left out.
+            self.db.run("BEGIN")
+            self.assertEqual(sorted(self.db.run(self.sync)), [("odd", "skip"), ("u", "import")])
+            self.db.run("ROLLBACK")
+            self.assertFails(self.importing % "LIMIT TO (odd, u)", "58030|28000|42P01", "odd")
+            self.db.run("BEGIN; " + self.importing % "EXCEPT (t)")
             self.assertIn('skipping lake table "odd"', self.db.connection.notices[-1])
-            self.db.run("DROP FOREIGN TABLE " + ", ".join(
-                f"u{earlier}" for earlier in (400, 403, 404, 500) if earlier <= status))
+            self.db.run("ROLLBACK")
 
     def test_outage_and_wrong_credentials_are_errors(self):
         self.add_tables("u")

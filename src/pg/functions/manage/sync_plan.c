@@ -262,7 +262,8 @@ sync_plan_is_independent(const SyncEntry *entry)
 		return false;
 	foreach_ptr(const SyncMapping, mapping, sync->mappings)
 	{
-		if (mapping->uuid != NULL && text_equal_ignore_case(mapping->uuid, entry->uuid))
+		if (mapping->fate == FATE_UNDECIDED && mapping->uuid != NULL &&
+			text_equal_ignore_case(mapping->uuid, entry->uuid))
 			return false;
 	}
 	return true;
