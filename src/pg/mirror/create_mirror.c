@@ -236,7 +236,7 @@ needs_lake(const Mirror *mirror)
  * not.  The refresh must be short, because it locks the source exclusively.
  */
 static void
-catch_up(void *arg)
+refresh_last(void *arg)
 {
 	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->target);
 	const MirrorStatus *status;
@@ -275,7 +275,7 @@ catch_up(void *arg)
 static void
 write_last_changes(Mirror *mirror)
 {
-	const ErrorData *error = lake_try(catch_up, mirror);
+	const ErrorData *error = lake_try(refresh_last, mirror);
 
 	if (error == NULL)
 		return;
@@ -285,7 +285,7 @@ write_last_changes(Mirror *mirror)
 				errmsg("cannot write the last changes to mirror \"%s\"",
 					   get_rel_name(mirror->target)),
 				errdetail_internal("%s", error_text(error)),
-				errhint("Call lake.refresh_mirrors(), and try again.  To keep only the rows that the lake already has, call lake.abandon_mirror() instead."));
+				errhint("Call lake.refresh_mirrors(), and try again in READ COMMITTED.  To keep only the rows that the lake already has, call lake.abandon_mirror() instead."));
 	ereport(WARNING,
 			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
 }

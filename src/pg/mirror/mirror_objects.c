@@ -349,7 +349,7 @@ throw_damaged_queue(const Mirror *mirror)
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("queue of mirror \"%s\" has been altered or dropped",
 				   get_rel_name(mirror->target)),
-			errhint("Use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
+			errhint("Use lake.abandon_mirror() to turn the mirror into an ordinary lake table."));
 }
 
 /*
