@@ -329,11 +329,21 @@ uuid_of(const LakeTable *table)
 }
 
 const char *
-import_uuid(const ImportTarget *target)
+import_open(ImportTarget *target)
 {
 	LakeVersion version;
 
-	return uuid_of(open_target(target, &version));
+	target->table = open_target(target, &version);
+	target->schema = version.schema;
+	return uuid_of(target->table);
+}
+
+const char *
+import_uuid(const ImportTarget *target)
+{
+	ImportTarget copy = *target;
+
+	return import_open(&copy);
 }
 
 /* lake_try callback: opens the lake table and builds its statement. */
@@ -341,8 +351,9 @@ static void
 import_table(void *arg)
 {
 	ImportAttempt *attempt = arg;
-	LakeVersion version;
-	const LakeTable *table = open_target(attempt->target, &version);
+	LakeVersion version = {.schema = attempt->target->schema};
+	const LakeTable *table = attempt->target->table != NULL ? attempt->target->table :
+		open_target(attempt->target, &version);
 
 	if (attempt->target->uuid != NULL && strcmp(attempt->target->uuid, uuid_of(table)) != 0)
 		ereport(ERROR,

@@ -28,6 +28,8 @@ typedef struct ImportTarget
 	List	   *version;		/* time travel options, as DefElems */
 	const char *uuid;			/* the required import_uuid(), or NULL for any */
 	List	   *limits;			/* SeenColumns whose hidden fields are omitted */
+	const LakeTable *table;		/* set by import_open(); else NULL */
+	const LakeSchema *schema;	/* likewise */
 } ImportTarget;
 
 /* Lists a namespace, in the current memory context.  Raises 3F000 if it is missing. */
@@ -45,6 +47,9 @@ extern LakeTableOptions *import_options(const ImportTarget *target);
 
 /* Opens a target's lake table, and returns its UUID, or "" if it has none. */
 extern const char *import_uuid(const ImportTarget *target);
+
+/* Likewise, and keeps the table in the target until the current memory context is reset. */
+extern const char *import_open(ImportTarget *target);
 
 /* Does opening a table of the catalog need the network? */
 extern bool import_is_remote(Catalog *catalog);

@@ -147,8 +147,6 @@ attempt_entry(void *arg)
 		.sync = entry->sync, .name = entry->target->local_name, .run = add_entry, .subject = entry
 	};
 
-	entry->is_handled = true;
-
 	/* The next call would take the table for a new one. */
 	if (!sync_attempt_run(&attempt) && entry->sync->doubt != NULL)
 		leave_out(entry);
@@ -179,21 +177,41 @@ add_entries(const NamespaceSync *sync)
 
 /* ---- comparing ---- */
 
+/* Finds an entry's UUID.  Imports a plainly new table, which a later pass would load again. */
 static void
 load_entry(SyncAttempt *attempt)
 {
 	SyncEntry  *entry = attempt->subject;
+	ImportTarget opened = *entry->target;
+	SyncEntry	copy;
 
-	entry->uuid = MemoryContextStrdup(GetMemoryChunkContext(entry), import_uuid(entry->target));
+	entry->uuid = MemoryContextStrdup(GetMemoryChunkContext(entry), import_open(&opened));
+	if (entry->sync->doubt != NULL || !sync_plan_is_independent(entry))
+		return;
+	entry->is_handled = true;
+	copy = *entry;
+	copy.target = &opened;
+	attempt->is_quiet = false;
+	attempt->subject = &copy;
+	add_entry(attempt);
 }
 
+/* Compares a foreign table with its lake table, unless that turns out to be another one. */
 static void
 compare_columns(SyncAttempt *attempt)
 {
 	SyncMapping *mapping = attempt->subject;
+	SyncEntry  *entry = mapping->entry;
 	List	   *skipped = NIL;
+	const char *uuid;
+	bool		needs_change = sync_columns_needed(mapping->relid, &skipped, &uuid);
 
-	mapping->fate = sync_columns_needed(mapping->relid, &skipped) ? FATE_ALTER : FATE_SETTLED;
+	if (entry != NULL && entry->uuid == NULL && uuid != NULL)
+		entry->uuid = MemoryContextStrdup(GetMemoryChunkContext(entry), uuid);
+	if (entry != NULL && ((entry->uuid == NULL && attempt->is_quiet) ||
+						  !sync_plan_is_unmoved(mapping)))
+		return;
+	mapping->fate = needs_change ? FATE_ALTER : FATE_SETTLED;
 	report_columns(attempt, mapping->name, skipped);
 }
 
@@ -207,26 +225,31 @@ rehearse_entry(void *arg)
 }
 
 /*
- * Finds the UUID of a SyncEntry, and compares the foreign tables that are still bound to it.
- * Imports a plainly new table, which a later pass would have to load again.
+ * Finds the UUID of a SyncEntry, and compares the foreign tables that are still bound to it.  Only
+ * the first load of a table overlaps with others, so the first comparison supplies the UUID.
  */
 static void
 inspect_entry(void *arg)
 {
 	SyncEntry  *entry = arg;
-	SyncAttempt attempt = {
-		.sync = entry->sync, .run = load_entry, .subject = entry, .is_quiet = true
+	SyncAttempt first = {.sync = entry->sync, .run = compare_columns, .is_quiet = true};
+	SyncAttempt load = {
+		.sync = entry->sync, .name = entry->target->local_name, .run = load_entry, .subject = entry,
+		.is_quiet = true
 	};
 
-	if (!entry->target->is_view && !sync_attempt_run(&attempt))
-		entry->error = MemoryContextStrdup(GetMemoryChunkContext(entry), attempt.error);
+	if (entry->mappings != NIL)
+	{
+		first.subject = linitial(entry->mappings);
+		(void) sync_attempt_run(&first);
+	}
+	if (entry->uuid == NULL && !entry->target->is_view && !sync_attempt_run(&load))
+		entry->error = MemoryContextStrdup(GetMemoryChunkContext(entry), load.error);
 	foreach_ptr(SyncMapping, mapping, entry->mappings)
 	{
-		if (sync_plan_is_unmoved(mapping))
+		if (mapping->fate == FATE_UNDECIDED && sync_plan_is_unmoved(mapping))
 			(void) attempt_mapping(mapping, compare_columns, mapping);
 	}
-	if (sync_plan_is_independent(entry))
-		attempt_entry(entry);
 }
 
 /*

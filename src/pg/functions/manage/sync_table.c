@@ -51,6 +51,7 @@ typedef struct SchemaSync
 	bool		needs_change;
 	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
+	const char *uuid;			/* of the lake table, or "" */
 	bool		is_replaced;	/* does the lake table have a new UUID? */
 	int			schema_count;
 	const LakeSchema *const *schemas;	/* current and earlier ones */
@@ -432,6 +433,7 @@ open_table(SchemaSync *sync)
 	sync->columns = change->after.columns;
 	sync->column_count = change->column_count;
 	sync->is_replaced = sync->scope->ids == FIELD_IDS_STALE && sync->scope->table->uuid != NULL;
+	sync->uuid = pstrdup(sync->scope->table->uuid == NULL ? "" : sync->scope->table->uuid);
 	load_schemas(sync);
 }
 
@@ -468,7 +470,7 @@ run_trial(void *sync)
 
 /* The rollback releases the lock, so that waiting for a stronger one cannot deadlock. */
 bool
-sync_columns_needed(Oid relid, List **skipped)
+sync_columns_needed(Oid relid, List **skipped, const char **uuid)
 {
 	SchemaSync	sync = {.relid = relid, .is_trial = true};
 	ErrorData  *error = replica_table.is_replica(relid) ?
@@ -476,6 +478,7 @@ sync_columns_needed(Oid relid, List **skipped)
 
 	if (error != NULL)
 		ReThrowError(error);
+	*uuid = sync.uuid;
 	*skipped = sync.needs_change ? NIL : sync.actions;
 	return sync.needs_change;
 }

@@ -27,9 +27,10 @@ extern List *sync_columns(Oid relid);
 
 /*
  * Would sync_columns() change the table?  If not, sets *skipped to
- * what it would return.  This takes only AccessShareLock, and releases it.
+ * what it would return.  Sets *uuid to that of the lake table, to "" if it has none, or to NULL
+ * for a mirror.  This takes only AccessShareLock, and releases it.
  */
-extern bool sync_columns_needed(Oid relid, List **skipped);
+extern bool sync_columns_needed(Oid relid, List **skipped, const char **uuid);
 
 /*
  * Like sync_columns(), but also retypes the columns with types of the user's
