@@ -74,6 +74,7 @@ is($node->safe_psql('live', 'DROP TABLE t, tiered;
 new_database('large');
 $node->safe_psql('large', "SELECT format('CREATE TABLE t%s (id text PRIMARY KEY)', generate_series(1, 300)) \\gexec");
 my $calls = 1;
+my $messages;
 $calls++ while $calls < 20 && ($messages = sql('large', "SELECT lake.mirror_schema('public')")) =~ /left for another call/;
 ok($calls > 1, 'a call stops before the lock table is full');
 is($node->safe_psql('large', 'SELECT count(*) FROM lake.mirrors'), 300, 'and later calls do the rest') or diag($messages);
