@@ -251,8 +251,9 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
 FIRST_TIME = "(SELECT min(committed_at) FROM lake.snapshots('{t}'))"
-FUNCTIONS += each("lake_keyed", calls(f"revert_schema('app', {FIRST_TIME})",
-                                      f"rollback_schema('app', {FIRST_TIME})"))
+# A partition that is newer than that time must be empty.
+FUNCTIONS += each("lake_keyed", [f"TRUNCATE like_part; SELECT * FROM lake.{name}('app', {FIRST_TIME})"
+                                 for name in ("revert_schema", "rollback_schema")], "TRUNCATE like_part")
 
 # Neither saving nor restoring a definition runs its callbacks.
 FUNCTIONS += once(["""

@@ -132,7 +132,8 @@ ddl_seen_created(const TableChange *change, bool imports_columns)
 void
 ddl_seen_altered(const TableChange *change)
 {
-	if (!has_schema(change))
+	/* The first update script alters tables before the records exist. */
+	if (!has_schema(change) || !extension_is_supported())
 		return;
 	seen_columns_store(change->relid, advance(change, ddl_seen_columns(change, &change->before)));
 	record_mapping(change);

@@ -19,6 +19,7 @@
 #include "pg/relation/seen_columns.h"
 #include "pg/relation/seen_tables.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/grant_limit.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -139,7 +140,8 @@ seen_check_table(Oid relid, const LakeTableOptions *options, const LakeTable *ta
 {
 	CheckedTable *checked = &checked_tables[relid % lengthof(checked_tables)];
 
-	if (table->uuid == NULL || options->metadata_location != NULL)
+	/* The first update script opens tables before the records exist. */
+	if (table->uuid == NULL || options->metadata_location != NULL || !extension_is_supported())
 		return;
 	if (options->table_uuid != NULL)
 	{
