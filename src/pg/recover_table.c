@@ -193,7 +193,7 @@ lakefdw_recover_table(PG_FUNCTION_ARGS)
 	{
 		move_entry(relation, &entry, find_survivor(relation, entry.location));
 		recovered_mirror_resume(relid);
-		recorded_settings_update(relid);
+		recorded_settings_update(lake_relation_open_latest(relid));
 	}
 	snapshot = lake_relation_open_latest(relid)->table->current_snapshot;
 	if (snapshot != NULL)

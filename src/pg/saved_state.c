@@ -65,7 +65,7 @@ enum
 
 /*
  * A row of this kind comes first, and gives even a dump without state a version.  If there are
- * tiered mirrors, its entry lists their tables.  Version 0.9.0 neither writes nor reads that.
+ * tiered mirrors, its entry lists their tables.  A dump can lack that list.
  */
 #define KIND_VERSION "version"
 

@@ -76,6 +76,32 @@ is(sql('fresh', q{
 		WHERE extname = 'lakefdw' AND deptype = 'e' AND schema NOT IN ('lake', 'lake_compat', 'lake_private')}),
 	0, 'all objects are in our schemas');
 
+# ---- tables that a schema-only dump has defined before the update ----
+
+my $shared = PostgreSQL::Test::Utils::tempdir();
+my $files = "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$shared');";
+my %definitions = (
+	by_name => "namespace 'public', table 'by_name'",
+	by_path => "format 'delta', location '$shared/delta'",
+	own => "namespace 'public', table 'own'");
+my $define = sub {
+	my ($more) = @_;
+
+	return join '', map { "CREATE FOREIGN TABLE $_ (id int) SERVER files OPTIONS ($definitions{$_} $more);" }
+	  sort keys %definitions;
+};
+new_database('original', "CREATE EXTENSION lakefdw; $files" . $define->(", create_if_missing 'true'"));
+new_database('restored', q{CREATE EXTENSION lakefdw VERSION '0.10.0'; ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;}
+	  . $files . $define->('') . q{ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+	INSERT INTO lake_private.maintenance_schedule SELECT rel, 0, 0, 0, 'infinity', 'infinity', 'infinity'
+	FROM unnest('{by_name,by_path}'::regclass[]) rel});
+sql('restored', 'ALTER EXTENSION lakefdw UPDATE');
+like(error_of('restored', "TRUNCATE $_"), qr/might be a copy/, "the update protects the restored table $_")
+  foreach qw(by_name by_path);
+is(error_of('restored', 'INSERT INTO own VALUES (1)'), '', '... but no other table');
+is(error_of('restored', 'SELECT lake.claim_catalog(); INSERT INTO by_name VALUES (1); INSERT INTO by_path VALUES (1)'),
+	'', '... and only until the claim');
+
 # ---- an installation that is in use ----
 
 # The library does not write lake tables with the old objects, so the rows are copied.

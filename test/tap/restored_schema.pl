@@ -2,6 +2,7 @@
 use strict;
 use warnings;
 use File::Find;
+use IPC::Run;
 use Lake;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -10,7 +11,8 @@ my $temp = PostgreSQL::Test::Utils::tempdir();
 my $node = lake_node('restored', "shared_preload_libraries = 'lakefdw'", 'lakefdw.deletion_delay = 0');
 my $copy = qr/55000: .*might be a copy/;
 
-mkdir "$temp/$_" foreach qw(hosted shared test);
+mkdir "$temp/$_" foreach qw(hosted shared test elsewhere);
+symlink "$temp/shared", "$temp/link" or die "symlink: $!\n";
 
 sub sql
 {
@@ -68,6 +70,7 @@ sub settings
 		UNION ALL SELECT 'version ' || (m ->> 'format-version') FROM file
 		UNION ALL SELECT key || '=' || value FROM lake.properties('$table')
 		WHERE key !~ '^lakefdw.(type|clone-of|mirror|fill|last-filled)|^write.data.path|^schema.name-mapping'
+			AND value !~ 'private'
 			AND ('$table', key) <> ('cloned', 'gc.enabled')
 		ORDER BY 1});
 }
@@ -85,7 +88,8 @@ sql('shop', qq{
 	CREATE TABLE daily (day date, id int) USING iceberg WITH (partition_by = 'day');
 	CREATE TABLE old (id int) USING iceberg WITH (format_version = 1, sort_by = 'id');
 	CREATE TABLE aged (gone int, id int, at timestamptz, "a ""b" text, home place) USING iceberg
-		WITH (partition_by = 'id', properties = '{"team": "it''s \\"ours\\"", "removed": "x"}');
+		WITH (partition_by = 'id', properties = '{"team": "private", "token": "private",
+			"write.summary.partition-limit": "3", "write.metadata.metrics.column.id": "truncate(4)"}');
 	INSERT INTO aged (id) VALUES (1);
 	ALTER TABLE aged OPTIONS (partition_by 'month(at), truncate(2, "a ""b"), bucket(4, home."zip code")',
 		sort_by 'id DESC NULLS LAST, day(at)', format_version '3');
@@ -93,10 +97,10 @@ sql('shop', qq{
 	ALTER TABLE aged RENAME at TO "order";
 	SELECT lake.set_properties('aged', '{"history.expire.max-snapshot-age-ms": "7776000000",
 		"write.delete.mode": "copy-on-write", "write.data.path": "$temp/hosted/elsewhere"}');
-	SELECT lake.unset_properties('aged', '{removed,lakefdw.maintenance.enabled}');
-	BEGIN; SELECT lake.set_properties('aged', '{"undone": "x"}'); ROLLBACK;
+	SELECT lake.unset_properties('aged', '{write.summary.partition-limit,lakefdw.maintenance.enabled}');
+	BEGIN; SELECT lake.set_properties('aged', '{"write.wap.enabled": "true"}'); ROLLBACK;
 	CREATE FOREIGN TABLE aged_too (id int) SERVER lake OPTIONS ("table" 'aged');
-	SELECT lake.set_properties('aged_too', '{"through": "another mapping"}');
+	SELECT lake.set_properties('aged_too', '{"commit.retry.num-retries": "7"}');
 	SELECT lake.clone_table('daily', 'cloned');
 	CREATE FOREIGN TABLE named (id int OPTIONS (column_name 'Key')) SERVER lake
 		OPTIONS (create_if_missing 'true', partition_by 'bucket(3, "Key")');
@@ -115,6 +119,27 @@ my $options = q{SELECT count(*) FROM pg_foreign_table, pg_options_to_table(ftopt
 	WHERE option_name = 'table_settings' AND ftrelid = };
 is(sql('shop', "$options 'plain'::regclass"), 0, 'a table with the default settings needs no option');
 
+# Another engine can set any property.
+my $theirs = sql('shop', q{SELECT metadata_location FROM lake.iceberg_tables WHERE table_name = 'old'}) =~ s/^file:(\/\/)?//r;
+my $added = '"s3.secret-access-key": "private", "write.sse.Key": "private", "write.note": "a private note", "read.x": "1",';
+write_file($theirs, slurp($theirs) =~ s/"properties"\s*:\s*\{\K/$added/r);
+sql('shop', 'INSERT INTO old VALUES (1)');
+like(sql('shop', q{SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'old'::regclass}),
+	qr/read\.x/, "a commit records another engine's settings");
+is(sql('shop', q{SELECT count(*) FROM pg_foreign_table WHERE ftoptions::text ~ 'private'}),
+	0, 'the option shows no credentials or free text');
+
+# The mapping's transaction stays open while another session commits.
+my $output = '';
+my $mapping = IPC::Run::start([ 'psql', '-XAtq', $node->connstr('shop') ], '<', \my $input, '>', \$output);
+$input = "BEGIN; CREATE FOREIGN TABLE daily_too () SERVER lake OPTIONS (\"table\" 'daily'); SELECT 'mapped';\n";
+$mapping->pump until $output =~ /mapped/;
+is(error_of('shop', q{SET lock_timeout = '1s'; INSERT INTO daily VALUES ('2026-01-01', 1)}),
+	'', 'mapping a table does not block its writers');
+$input = "COMMIT;\n";
+$mapping->finish;
+is(sql('shop', "$options 'daily_too'::regclass"), 1, '... and records its settings');
+
 # ---- settings
 
 rename "$temp/hosted", "$temp/unreachable" or die "rename: $!\n";
@@ -126,7 +151,7 @@ foreach my $table (qw(plain daily old aged cloned named source_lake))
 	sql('test', "INSERT INTO $table (id) VALUES (1)") if $table ne 'source_lake';
 	is(settings('test', $table), settings('shop', $table), "$table keeps its settings");
 }
-like(settings('test', 'aged'), qr/partition 3 bucket\[4\] home.zip code.*through=another/s, '... as they are now');
+like(settings('test', 'aged'), qr/num-retries=7.*partition 3 bucket\[4\] home.zip code/s, '... as they are now');
 is(sql('test', "SELECT count(*) FROM lake.properties('aged') WHERE key = 'write.data.path'"),
 	0, '... except for a path');
 
@@ -180,13 +205,41 @@ system_or_bail('cp', '-r', "$temp/shared/.", "$temp/test");
 $before = shared_files();
 sql('repointed', "ALTER SERVER files OPTIONS (SET warehouse '$temp/test', ADD allowed_locations '$temp/shared')");
 like(error_of('repointed', 'TRUNCATE clicks'), $copy, 'a table with a path does not follow its server');
+like(error_of('repointed', 'TRUNCATE visits'), $copy, "a copied table that still uses the original's files is protected");
+
+my $clicks = sql('shop', q{SELECT option_value FROM pg_foreign_table, pg_options_to_table(ftoptions)
+	WHERE option_name = 'location' AND ftrelid = 'clicks'::regclass});
+my $map_clicks = "CREATE FOREIGN TABLE again (id int) SERVER %s OPTIONS (format 'delta', location '%s')";
+my $new_server = "CREATE SERVER fresh FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/link')";
+my %detours = (
+	'mapping its path again' => 'DROP TABLE clicks; ' . sprintf($map_clicks, 'files', $clicks),
+	'a new server' => "$new_server; " . sprintf($map_clicks, 'fresh', $clicks =~ s/shared/link/r),
+	'replacing the server' => "DROP SERVER files CASCADE; $new_server;
+		CREATE FOREIGN TABLE again (id int) SERVER fresh OPTIONS (\"table\" 'unmapped')");
+foreach my $name (sort keys %detours)
+{
+	like(error_of('repointed', "BEGIN; $detours{$name}; INSERT INTO again VALUES (1)"),
+		$copy, "$name does not unprotect a table");
+}
 sql('repointed', "ALTER SERVER files OPTIONS (ADD path_map '$temp/shared=$temp/test')");
 is(sql('repointed', 'TRUNCATE clicks; DELETE FROM visits WHERE id = 1; SELECT count(*) FROM clicks; TABLE visits'),
 	"0\n2", 'the tables in another location are writable');
 is(shared_files(), $before, '... and those of the original are unchanged');
 sql('repointed', "ALTER SERVER files OPTIONS (SET warehouse '$temp/shared/', DROP path_map)");
+system_or_bail('cp', '-r', $clicks =~ s/^file://r, "$temp/elsewhere/clicks");
+sql('repointed', "ALTER SERVER files OPTIONS (SET allowed_locations '$temp/elsewhere')");
+is( sql('repointed', sprintf($map_clicks, 'files', "$temp/elsewhere/clicks") . '; DELETE FROM again WHERE id = 1; TABLE again'),
+	2, 'a copy of the directory is writable, as the hint says');
 like(error_of('repointed', 'TRUNCATE visits'), $copy, 'pointing the server back restores the protection');
 is(sql('repointed', 'SELECT FROM lake.claim_catalog(); INSERT INTO visits VALUES (3); SELECT sum(id) FROM visits') =~ s/^\n//r,
 	6, 'the claim ends it');
+
+# ---- a role that poses as a restore
+
+sql('shop', 'CREATE ROLE poser; GRANT CREATE ON SCHEMA public TO poser; GRANT pg_read_server_files TO poser;
+	GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO poser');
+sql('shop', "SET ROLE poser; SET check_function_bodies = off; SET row_security = off; SET search_path = ''; $new_server");
+is(sql('shop', 'SELECT count(*) FROM lake_private.restored_places'), 1, "a role's own server counts as restored");
+is(error_of('shop', 'INSERT INTO clicks VALUES (3)'), '', '... which does not affect the other servers');
 
 done_testing();

@@ -70,7 +70,7 @@ enum
 	IDENTITY_HOST_ID,
 	IDENTITY_COPIED_FROM,
 	IDENTITY_PREDECESSORS,
-	IDENTITY_DUMPED_VERSION,	/* missing before the update from 0.8.0 */
+	IDENTITY_DUMPED_VERSION,	/* NULL if the dump has no such column */
 	IDENTITY_COLUMNS
 };
 

@@ -68,6 +68,13 @@ placeholder_is_supported(const LakeServerOptions *server)
 	return strcmp(server->catalog_schema, "lake") == 0;
 }
 
+bool
+placeholder_is_possible(const LakeServerOptions *server, const LakeTableOptions *options)
+{
+	return options_path(options) == NULL && strcmp(server->catalog, DEFAULT_CATALOG) == 0 &&
+		placeholder_is_supported(server);
+}
+
 static void
 set_key(Datum *values, const LakeServerOptions *server, TableIdent ident)
 {

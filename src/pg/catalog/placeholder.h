@@ -29,6 +29,10 @@ extern const char *placeholder_uuid(const char *original);
 /* Can the tables of this hosted catalog have placeholders? */
 extern bool placeholder_is_supported(const LakeServerOptions *server);
 
+/* Is this a table of a hosted catalog that can have placeholders? */
+extern bool placeholder_is_possible(const LakeServerOptions *server,
+									const LakeTableOptions *options);
+
 /* Looks up a table's placeholder.  snapshot is NULL for the latest state. */
 extern bool placeholder_find(const LakeServerOptions *server, TableIdent ident, Snapshot snapshot,
 							 Placeholder *found);

@@ -5,12 +5,13 @@
  * the database as a whole be read-only, since that is how test databases are made.  But its servers
  * and paths lead to the lake tables of the original.
  *
- * So a restore records the "place" of each server and foreign table, which is the catalog or the
- * directory that its options name.  Until the claim, a table in such a place is writable only if
- * this database has created it.  Pointing the options elsewhere changes the place, and so makes
- * the tables there writable.
+ * So a restore records the "places" that each server and foreign table names.  Until the claim, a
+ * lake table in such a place is writable only if this database has created it.  What counts is
+ * where the table itself is, and not how the options lead there.  Records therefore stay when their
+ * foreign table or server is dropped.
  *
- * Any role can pose as a restore.  A record therefore affects only its own server or foreign table.
+ * Any role can pose as a restore.  So a record affects only the foreign table that it was made for,
+ * unless the role owns the server or the database.
  */
 #include "postgres.h"
 
@@ -18,17 +19,22 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_foreign_server.h"
 #include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/text.h"
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/catalog/restored_place.h"
+#include "pg/config/connection_option.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -36,90 +42,112 @@
 #define PLACES "restored_places"
 #define CREATED "created_tables"
 
-/* The columns of PLACES, counting from 0.  The first two are indexed. */
+/* The columns of PLACES, counting from 0.  The first two say which tables a record affects. */
 enum
 {
-	PLACES_SERVER,
-	PLACES_RELID,				/* InvalidOid in the row of the server itself */
+	PLACES_SERVER,				/* ANY_SERVER for those of all servers */
+	PLACES_RELID,				/* InvalidOid for all of the server */
 	PLACES_PLACE,
 	PLACES_COLUMNS
 };
 
-/* Is recorded for options that are invalid at the time, and matches any place */
+#define ANY_SERVER ""
+
+/*
+ * A place is one of these prefixes and a value.  Directories are canonical, and do not include the
+ * endpoint of their bucket, since one service can have many names.
+ */
+#define PLACE_DIRECTORY "directory "	/* a warehouse, or the location of a table */
+#define PLACE_ALLOWED "allowed "	/* one of allowed_locations */
+#define PLACE_SERVICE "service "	/* the host and port of a REST catalog */
+#define PLACE_UUID "uuid "		/* a table of a remote catalog */
+
+/* Is recorded for options that are invalid at the time, and matches any table */
 #define UNKNOWN_PLACE ""
 
 /* ---- places ---- */
 
-/* Returns the canonical form of a location, with the options that choose a remote one's service. */
-static const char *
-directory_place(const LakeServerOptions *server, const LakeTableOptions *table,
-				const char *location)
+/* Does a table belong to a catalog that is neither in this database nor in the warehouse? */
+static bool
+has_remote_catalog(const LakeServerOptions *server, const LakeTableOptions *options)
 {
-	static const char *const names[] = {
-		"endpoint", "azure_account", "azure_endpoint", "gcs_endpoint"
-	};
-	ObjectStore *store = lake_store_create(server, table);
-	const char *place = lake_store_canonical(store, lake_current_arena(), location);
-
-	if (location_has_scheme(place, "file"))
-		return place;
-	for (size_t i = 0; i < lengthof(names); i++)
-	{
-		const char *value = options_find(server->all, names[i]);
-
-		if (value != NULL)
-			place = psprintf("%s\n%s", place, name_to_lake(value));
-	}
-	return place;
+	return options_path(options) == NULL && strcmp(server->catalog, DEFAULT_CATALOG) != 0 &&
+		strcmp(server->catalog, "file") != 0;
 }
 
-/* Returns the place of a server's catalog.  Only a remote one is independent of the warehouse. */
+/*
+ * Returns the host and port of a server's REST catalog, or NULL.  The path, the warehouse and the
+ * headers do not count, since a service can ignore them.
+ */
 static const char *
-server_place(const LakeServerOptions *server)
+service_of(const LakeServerOptions *server)
 {
-	const Catalog *catalog = registry_catalog(server, NULL, NULL);
+	const char *uri = connection_catalog_uri(server->all);
+	const char *host = uri == NULL ? NULL : strstr(uri, "://");
+	const char *port;
 
-	if (server->warehouse != NULL &&
-		catalog_has(catalog, CATALOG_JOINS_TRANSACTION | CATALOG_DICTATES_LOCATION))
-		return directory_place(server, NULL, server->warehouse);
-	return registry_catalog_key(server);
+	if (host == NULL)
+		return NULL;
+	host += strlen("://");
+	host = pnstrdup(host, strcspn(host, "/?#"));
+	port = strrchr(host, ':');
+	if (strings_equal(port, ":80") || strings_equal(port, ":443"))
+		return pnstrdup(host, (size_t) (port - host));
+	return host;
 }
 
-static const char *
-table_place(const LakeServerOptions *server, const LakeTableOptions *table)
+static List *
+add_place(List *places, const char *kind, const char *value)
 {
-	if (table->location != NULL)
-		return directory_place(server, table, table->location);
-	return server_place(server);
+	return value == NULL ? places : lappend(places, psprintf("%s%s", kind, name_from_lake(value)));
+}
+
+static List *
+add_directory(List *places, const char *kind, ObjectStore *store, const char *location)
+{
+	if (location == NULL)
+		return places;
+	return add_place(places, kind, lake_store_canonical(store, lake_current_arena(), location));
 }
 
 /* ---- recording ---- */
 
+/* The places are in the database's encoding. */
 typedef struct PlaceRequest
 {
 	Oid			server;
 	Oid			relid;
-	const char *place;			/* the result, in the database's encoding */
+	List	   *of_catalog;		/* where the tables of the server's catalog are */
+	List	   *of_table;		/* where only the foreign table's lake table is */
 } PlaceRequest;
 
-/* lake_try callback: sets the place of a PlaceRequest. */
+/* lake_try callback: sets the places of a PlaceRequest. */
 static void
-find_place(void *arg)
+find_places(void *arg)
 {
 	PlaceRequest *request = arg;
 	LakeServerOptions server;
 	LakeTableOptions table = {0};
+	LakePathRules rules = {0};
+	ObjectStore *store;
+	List	   *places;
 
 	options_get_server(request->server, &server);
 	if (OidIsValid(request->relid))
 		options_get_table(request->relid, &table);
-	request->place = name_from_lake(table_place(&server, &table));
-}
-
-static Datum
-server_name(Oid server_oid)
-{
-	return DirectFunctionCall1(namein, CStringGetDatum(GetForeignServer(server_oid)->servername));
+	store = lake_store_create(&server, &table);
+	if (table.location != NULL)
+	{
+		request->of_table = add_directory(NIL, PLACE_DIRECTORY, store, table.location);
+		return;
+	}
+	if (has_remote_catalog(&server, &table))
+		request->of_table = add_place(NIL, PLACE_UUID, table.table_uuid);
+	places = add_directory(NIL, PLACE_DIRECTORY, store, server.warehouse);
+	options_allow_list(lake_current_arena(), &rules, server.allowed_locations);
+	for (int i = 0; i < rules.allowed_count; i++)
+		places = add_directory(places, PLACE_ALLOWED, store, rules.allowed[i]);
+	request->of_catalog = add_place(places, PLACE_SERVICE, service_of(&server));
 }
 
 static void
@@ -133,40 +161,121 @@ insert_row(const char *table, Datum *values)
 	CommandCounterIncrement();
 }
 
-void
-restored_place_record(Oid server_oid, Oid relid)
+static void
+insert_places(const char *server, Oid relid, const List *places)
 {
-	PlaceRequest request = {.server = server_oid, .relid = relid, .place = UNKNOWN_PLACE};
-	Datum		values[PLACES_COLUMNS];
+	for (int i = 0; i < list_length(places); i++)
+	{
+		Datum		values[PLACES_COLUMNS] = {
+			[PLACES_SERVER] = DirectFunctionCall1(namein, CStringGetDatum(server)),
+			[PLACES_RELID] = ObjectIdGetDatum(relid),
+			[PLACES_PLACE] = CStringGetTextDatum(list_nth(places, i))
+		};
 
-	/* An error must not disturb the restore. */
-	(void) lake_try(find_place, &request);
-	values[PLACES_SERVER] = server_name(server_oid);
-	values[PLACES_RELID] = ObjectIdGetDatum(relid);
-	values[PLACES_PLACE] = CStringGetTextDatum(request.place);
-	insert_row(PLACES, values);
+		insert_row(PLACES, values);
+	}
 }
 
-/* Returns the place in the first row that matches the keys, or NULL. */
-static const char *
-find_record(ScanKey keys, int count)
+typedef struct PlaceRecord
+{
+	const char *server;
+	Oid			relid;
+	const char *place;			/* in UTF-8 */
+} PlaceRecord;
+
+/* Returns all PlaceRecords. */
+static List *
+read_records(void)
 {
 	Relation	rel = private_table_open(PLACES, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), count > 0,
-										  SnapshotSelf, count, keys);
-	HeapTuple	row = systable_getnext(scan);
-	const char *place = NULL;
-	bool		is_null;
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	List	   *records = NIL;
+	HeapTuple	row;
 
-	if (row != NULL)
+	while ((row = systable_getnext(scan)) != NULL)
 	{
-		Datum		value = heap_getattr(row, PLACES_PLACE + 1, RelationGetDescr(rel), &is_null);
+		PlaceRecord *record = palloc(sizeof *record);
+		Datum		values[PLACES_COLUMNS];
+		bool		nulls[PLACES_COLUMNS];
 
-		place = name_to_lake(TextDatumGetCString(value));
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		record->server = pstrdup(NameStr(*DatumGetName(values[PLACES_SERVER])));
+		record->relid = DatumGetObjectId(values[PLACES_RELID]);
+		record->place = name_to_lake(TextDatumGetCString(values[PLACES_PLACE]));
+		records = lappend(records, record);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
-	return place;
+	return records;
+}
+
+static bool
+has_records(void)
+{
+	Relation	rel = private_table_open(PLACES, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotSelf, 0, NULL);
+	bool		result = systable_getnext(scan) != NULL;
+
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return result;
+}
+
+static bool
+is_restored_server(const List *records, const char *name)
+{
+	foreach_ptr(const PlaceRecord, record, records)
+	{
+		if (!OidIsValid(record->relid) && strcmp(record->server, name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Do all servers of a wrapper come from dumps?  If not, the database was in use before, and the
+ * tables of the other servers can be its own even if they are in a restored server's warehouse.
+ */
+static bool
+has_only_restored_servers(Oid wrapper)
+{
+	List	   *records = read_records();
+	Relation	rel = table_open(ForeignServerRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	bool		result = true;
+	HeapTuple	row;
+
+	while (result && (row = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_server server = (Form_pg_foreign_server) GETSTRUCT(row);
+
+		result = server->srvfdw != wrapper || is_restored_server(records, NameStr(server->srvname));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return result;
+}
+
+void
+restored_place_record(Oid server_oid, Oid relid)
+{
+	const ForeignServer *server = GetForeignServer(server_oid);
+	PlaceRequest request = {.server = server_oid, .relid = relid};
+	bool		owns_database = compat_owns_database(GetUserId());
+
+	/* An error must not disturb the restore. */
+	if (lake_try(find_places, &request) != NULL)
+	{
+		insert_places(server->servername, relid, list_make1(pstrdup(UNKNOWN_PLACE)));
+		return;
+	}
+	insert_places(server->servername, relid, list_concat_copy(request.of_catalog, request.of_table));
+	if (owns_database && !OidIsValid(relid) && has_only_restored_servers(server->fdwid))
+		insert_places(ANY_SERVER, InvalidOid, request.of_catalog);
+	if (owns_database)
+		insert_places(ANY_SERVER, InvalidOid, request.of_table);
+	else if (has_privs_of_role(GetUserId(), server->owner))
+		insert_places(server->servername, InvalidOid, request.of_table);
 }
 
 void
@@ -174,7 +283,7 @@ restored_place_note_creation(const char *uuid)
 {
 	Datum		value;
 
-	if (uuid == NULL || find_record(NULL, 0) == NULL)
+	if (uuid == NULL || !has_records())
 		return;
 	value = CStringGetTextDatum(name_from_lake(uuid));
 	insert_row(CREATED, &value);
@@ -203,42 +312,103 @@ restored_place_forget_all(void)
 
 /* ---- checking ---- */
 
-/* Returns the recorded place of a foreign table, or of the server for InvalidOid, or NULL. */
-static const char *
-recorded_place(Oid server_oid, Oid relid)
+/* What the places are compared with */
+typedef struct TableSite
 {
-	ScanKeyData keys[2];
-
-	ScanKeyInit(&keys[0], PLACES_SERVER + 1, BTEqualStrategyNumber, F_NAMEEQ,
-				server_name(server_oid));
-	ScanKeyInit(&keys[1], PLACES_RELID + 1, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	return find_record(keys, lengthof(keys));
-}
-
-static bool
-is_same_place(const char *recorded, const char *place)
-{
-	return strcmp(recorded, UNKNOWN_PLACE) == 0 || strcmp(recorded, place) == 0;
-}
+	List	   *paths;			/* of the table's directory and current metadata */
+	const char *service;		/* NULL unless its catalog is a REST one */
+	const char *uuid;			/* NULL unless its catalog is remote */
+	bool		heeds_allowed;	/* does PLACE_ALLOWED count? */
+} TableSite;
 
 /*
- * Do the options still lead to where the dump's did?  A restored table with a path of its own does
- * not follow its server.  Any other table does, also one that has been mapped since the restore.
+ * Describes where a lake table is.  A copy of its directory has the same UUID, so that counts only
+ * for a remote catalog.  There, the paths also count as they were before the path_map, which does
+ * not redirect the commit.
+ *
+ * allowed_locations can be wide enough to include a test warehouse, or the copy that a restored
+ * table has been pointed to.  So it counts only if nothing else tells where the original is.
  */
-static bool
-is_restored_place(const LakeServerOptions *server, const LakeTableOptions *options)
+static TableSite
+site_of(const LakeServerOptions *server, const LakeTableOptions *options, const LakeTable *table,
+		bool is_restored)
 {
-	const char *recorded = NULL;
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = lake_store_create(server, options);
+	const char *const locations[] = {table->location, table->metadata_location, options->location};
+	bool		is_remote = has_remote_catalog(server, options);
+	TableSite	site = {
+		.service = is_remote ? service_of(server) : NULL,
+		.uuid = is_remote ? table->uuid : NULL,
+		.heeds_allowed = is_remote || (options->location != NULL && !is_restored)
+	};
 
-	if (OidIsValid(options->relid))
-		recorded = recorded_place(server->oid, options->relid);
-	if (recorded != NULL && is_same_place(recorded, table_place(server, options)))
-		return true;
-	if (recorded != NULL && options->location != NULL)
-		return false;
-	recorded = recorded_place(server->oid, InvalidOid);
-	return recorded != NULL && is_same_place(recorded, server_place(server));
+	for (size_t i = 0; i < lengthof(locations); i++)
+	{
+		if (locations[i] == NULL)
+			continue;
+		site.paths = lappend(site.paths, lake_store_canonical(store, arena, locations[i]));
+		if (is_remote)
+			site.paths = lappend(site.paths, location_normalize(arena, locations[i]));
+	}
+	return site;
+}
+
+static bool
+is_named(const char *place, const char *kind, const char *value)
+{
+	return value != NULL && text_has_prefix(place, kind) &&
+		text_equal_ignore_case(place + strlen(kind), value);
+}
+
+static bool
+is_below(const char *place, const char *kind, const List *paths)
+{
+	for (int i = 0; text_has_prefix(place, kind) && i < list_length(paths); i++)
+	{
+		if (path_is_below(list_nth(paths, i), place + strlen(kind)))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_in_place(const TableSite *site, const char *place)
+{
+	return strcmp(place, UNKNOWN_PLACE) == 0 ||
+		is_below(place, PLACE_DIRECTORY, site->paths) ||
+		(site->heeds_allowed && is_below(place, PLACE_ALLOWED, site->paths)) ||
+		is_named(place, PLACE_SERVICE, site->service) || is_named(place, PLACE_UUID, site->uuid);
+}
+
+/* Returns the recorded place that a lake table is in, or NULL. */
+static const char *
+restored_place_of(const LakeServerOptions *server, const LakeTableOptions *options,
+				  const LakeTable *table)
+{
+	const char *name = GetForeignServer(server->oid)->servername;
+	List	   *places = NIL;
+	bool		is_restored = false;
+	TableSite	site;
+
+	foreach_ptr(const PlaceRecord, record, read_records())
+	{
+		bool		is_own = OidIsValid(record->relid) && record->relid == options->relid;
+
+		if (strcmp(record->server, ANY_SERVER) == 0 ||
+			(strcmp(record->server, name) == 0 && (is_own || !OidIsValid(record->relid))))
+		{
+			places = lappend(places, unconstify(char *, record->place));
+			is_restored |= is_own;
+		}
+	}
+	site = site_of(server, options, table, is_restored);
+	foreach_ptr(const char, place, places)
+	{
+		if (is_in_place(&site, place))
+			return place;
+	}
+	return NULL;
 }
 
 static bool
@@ -255,26 +425,42 @@ was_created_here(const LakeTable *table)
 	return is_found;
 }
 
+/* Returns the place that makes a lake table one of the original's, or NULL. */
+static const char *
+shared_place(const LakeServerOptions *server, const LakeTableOptions *options,
+			 const LakeTable *table)
+{
+	if (!has_records() || was_created_here(table))
+		return NULL;
+	return restored_place_of(server, options, table);
+}
+
 bool
 restored_place_is_shared(const LakeServerOptions *server, const LakeTableOptions *options,
 						 const LakeTable *table)
 {
-	return is_restored_place(server, options) && !was_created_here(table);
+	return shared_place(server, options, table) != NULL;
 }
 
 void
 restored_place_check_write(const LakeServerOptions *server, const LakeTableOptions *options,
 						   const LakeTable *table)
 {
-	if (restored_place_is_shared(server, options, table))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change lake table \"%s\" because this database might be a copy",
-					   name_from_lake(options_table_name(options))),
-				errdetail("A dump has defined its location, and this database has not created the table."),
-				options->location != NULL ?
-				errhint("If the original database is no longer in use, call lake.claim_catalog().  In a test database, drop the table and create it again.") :
-				errhint("If the original database is no longer in use, call lake.claim_catalog().  In a test database, point the server to another location."));
+	const char *place = shared_place(server, options, table);
+
+	if (place == NULL)
+		return;
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change lake table \"%s\" because this database might be a copy",
+				   name_from_lake(options_table_name(options))),
+			strcmp(place, UNKNOWN_PLACE) == 0 ?
+			errdetail("A dump has defined its location, and this database has not created the table.") :
+			errdetail("A dump has named \"%s\", and this database has not created the table.",
+					  name_from_lake(strchr(place, ' ') + 1)),
+			options->location != NULL ?
+			errhint("If the original database is no longer in use, call lake.claim_catalog().  In a test database, map a copy of the table from outside that directory, or create a table in a new directory.") :
+			errhint("If the original database is no longer in use, call lake.claim_catalog().  In a test database, point the server to another catalog with its own files, or create a new table."));
 }
 
 void
@@ -286,7 +472,7 @@ restored_place_check_entry(const LakeServerOptions *server, Catalog *catalog, Ta
 	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 		return;
 	catalog_identity_check_write();
-	if (is_restored_place(server, &entry) &&
+	if (has_records() &&
 		catalog->ops->load_table(catalog, lake_current_arena(), ident, NULL, &handle))
 		restored_place_check_write(server, &entry,
 								   metadata_cache_open(catalog->store, &handle,

@@ -20,7 +20,7 @@ extern void restored_place_note_creation(const char *uuid);
 extern bool restored_place_is_shared(const LakeServerOptions *server,
 									 const LakeTableOptions *options, const LakeTable *table);
 
-/* Raises 55000 if so. */
+/* Raises 55000 if a lake table might be one of the database that was dumped. */
 extern void restored_place_check_write(const LakeServerOptions *server,
 									   const LakeTableOptions *options, const LakeTable *table);
 

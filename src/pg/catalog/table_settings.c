@@ -9,7 +9,7 @@
  *	 format_version	 a number
  *	 partition_by	 an array with the terms of that option
  *	 sort_by		 likewise
- *	 properties		 an object with those that differ from "baseline"; null stands for unset
+ *	 properties		 an object with the settings that differ from "baseline"; null stands for unset
  */
 #include "postgres.h"
 
@@ -18,6 +18,7 @@
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/formatting.h"
 #include "utils/json.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
@@ -41,8 +42,9 @@
 #define SETTINGS_VERSION 1
 #define BASELINE_FORMAT_VERSION 2
 
-/* Every statement reads the option, so it omits the documents that some engines store. */
-#define MAX_VALUE_LENGTH 2000
+/* The value of a setting is a number or a word, such as "truncate(16)". */
+#define MAX_VALUE_LENGTH 64
+#define VALUE_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+()"
 
 /*
  * The properties of a new hosted table when version 1 was defined.  Dumps depend on this list, so
@@ -60,17 +62,45 @@ static const KeyValue baseline[] = {
 	{PROPERTY_INFINITY, "true"}
 };
 
+/* Does a key suggest a credential?  The name of a column, which can end it, does not count. */
+static bool
+names_secret(const char *key)
+{
+	static const char *const words[] = {"secret", "token", "password", "credential", "key", "auth"};
+	const char *column = strstr(key, ".column.");
+	const char *name = asc_tolower(key, column != NULL ? (size_t) (column - key) : strlen(key));
+
+	for (size_t i = 0; i < lengthof(words); i++)
+	{
+		if (strstr(name, words[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
 /*
- * Does a property apply to a new table too?  Paths would lead to the original's directories, and
- * the name mapping and our own records describe its files.
+ * Does a property belong in the option, which every role can read?  Only those do that decide how
+ * the table is read, written and cleaned up.  Paths would lead to the original's directories.
+ * The value is NULL for one that is unset.
  */
 static bool
-is_portable(const char *key)
+is_setting(const KeyValue *pair)
 {
-	if (stored_key_is_ours(key))
-		return stored_key_is_settable(key);
-	return !property_is_path(&iceberg_format, key) &&
-		strcmp(key, "schema.name-mapping.default") != 0;
+	static const char *const prefixes[] = {
+		"write.", "read.", "commit.", "history.expire.", "gc.", "compatibility."
+	};
+	size_t		length = pair->value == NULL ? 0 : strspn(pair->value, VALUE_CHARACTERS);
+
+	if (pair->value != NULL && (pair->value[length] != '\0' || length > MAX_VALUE_LENGTH))
+		return false;
+	if (stored_key_is_ours(pair->key))
+		return stored_key_is_settable(pair->key);
+	for (size_t i = 0; i < lengthof(prefixes); i++)
+	{
+		if (text_has_prefix(pair->key, prefixes[i]))
+			return !property_is_path(&iceberg_format, pair->key) && !names_secret(pair->key);
+	}
+	return false;
 }
 
 /* ---- describing a table ---- */
@@ -212,10 +242,9 @@ describe_properties(const LakeTable *table)
 		bool		protects_source = is_clone && strcmp(pair->key, "gc.enabled") == 0;
 
 		CHECK_FOR_INTERRUPTS();
-		if (pair->value == NULL || strlen(pair->value) > MAX_VALUE_LENGTH || protects_source)
-			continue;
-		if (is_portable(pair->key) &&
-			!strings_equal(pair->value, pairs_get(baseline, lengthof(baseline), pair->key)))
+		if (pair->value != NULL && !protects_source &&
+			!strings_equal(pair->value, pairs_get(baseline, lengthof(baseline), pair->key)) &&
+			is_setting(pair))
 			add_property(members, pair->key, pair->value);
 	}
 	for (size_t i = 0; i < lengthof(baseline); i++)
@@ -363,7 +392,7 @@ set_properties(TableCreation *creation, const List *strings)
 	{
 		KeyValue	pair = {list_nth(strings, i), list_nth(strings, i + 1)};
 
-		if (is_portable(pair.key))
+		if (is_setting(&pair))
 			lake_array_append(&pairs, pair);
 		for (size_t j = 0; j < lengthof(baseline); j++)
 			differs[j] |= strcmp(pair.key, baseline[j].key) == 0;

@@ -220,7 +220,7 @@ table_created(Oid relid, const Node *statement, CommandId start)
 			restored_place_record(GetForeignServerIdByRelId(relid), relid);
 	}
 	else if (is_checked || !session_skips_validation())
-		recorded_settings_update(relid);
+		recorded_settings_begin(relid);
 	if (!is_checked && !imports)
 		create_placeholder(relid, PLACEHOLDER_RESTORED);
 	if (!is_checked)

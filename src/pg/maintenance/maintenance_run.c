@@ -282,8 +282,7 @@ check_table(void *arg)
 	if (!run->is_locked)
 		return;
 	relation = lake_relation_open(target->relid, &how);
-	recorded_settings_store(relation, recorded_settings_of(relation, relation->table),
-							relation->table->metadata_location);
+	recorded_settings_update(relation);
 	run->is_due = is_covered(run, relation->table);
 	if (relation->snapshot != NULL)
 		idle_ms = timestamp_to_unix_ms(now) - Max(relation->snapshot->timestamp_ms, 0);

@@ -10,7 +10,7 @@ typedef enum MaintenanceMode
 {
 	MAINTAIN_AUTOMATIC,			/* by the schedule, and throttled */
 	MAINTAIN_ENABLED,			/* now, if the table has maintenance enabled */
-	MAINTAIN_VACUUM,			/* likewise, but with the patience of the next */
+	MAINTAIN_VACUUM,			/* now, if enabled; waits like MAINTAIN_NAMED */
 	MAINTAIN_NAMED				/* now */
 } MaintenanceMode;
 

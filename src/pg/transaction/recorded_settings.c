@@ -6,8 +6,9 @@
  * command, and the REST service.  Maintenance catches up with the engines that commit over JDBC.
  *
  * The option changes only while the catalog entry is locked and names the version that the value
- * describes, so an older value never replaces a newer one.  Nothing but a restore reads it, so a
- * failure to store it is only logged, and the next commit tries again.
+ * describes, so an older value never replaces a newer one.  The exception is a foreign table that
+ * is being created, which no other session sees.  Nothing but a restore reads the option, so an
+ * error that does not concern the session is only logged, and the next commit tries again.
  */
 #include "postgres.h"
 
@@ -19,6 +20,7 @@
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
 #include "foreign/fdwapi.h"
+#include "foreign/foreign.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
 #include "utils/inval.h"
@@ -30,7 +32,6 @@
 #include "base/text.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/placeholder.h"
-#include "pg/catalog/registry.h"
 #include "pg/catalog/table_settings.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
@@ -45,20 +46,8 @@ typedef struct SettingsChange
 	const LakeRelation *relation;
 	const LakeTable *version;
 	const char *settings;
-	const char *location;
+	const char *location;		/* NULL if the foreign table is new */
 } SettingsChange;
-
-/* Calls step(change) in a subtransaction, and logs its error. */
-static void
-try_step(void (*step) (void *arg), SettingsChange *change)
-{
-	const ErrorData *error = lake_try_in_commit(step, change);
-
-	if (error != NULL)
-		ereport(LOG,
-				errmsg("could not record the settings of foreign table \"%s\" for dumps: %s",
-					   change->relation->name, error->message));
-}
 
 static void
 describe(void *arg)
@@ -68,16 +57,30 @@ describe(void *arg)
 	change->settings = table_settings_describe(change->relation->relid, change->version);
 }
 
+/* Is this an error about the metadata, such as a name that the database's encoding lacks? */
+static bool
+is_metadata_error(int sqlstate)
+{
+	return ERRCODE_TO_CATEGORY(sqlstate) == ERRCODE_DATA_EXCEPTION ||
+		sqlstate == ERRCODE_DATA_CORRUPTED || sqlstate == ERRCODE_FEATURE_NOT_SUPPORTED;
+}
+
+/*
+ * Every commit calls this, so it needs no subtransaction and trusts the system cache.  If that is
+ * out of date, a later commit or maintenance corrects the option.
+ */
 const char *
 recorded_settings_of(const LakeRelation *relation, const LakeTable *version)
 {
 	SettingsChange change = {.relation = relation, .version = version};
+	const char *stored;
 
-	if (catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) &&
-		placeholder_is_supported(relation->server) && OidIsValid(relation->relid) &&
-		get_rel_name(relation->relid) != NULL)
-		try_step(describe, &change);
-	return change.settings;
+	if (!placeholder_is_possible(relation->server, relation->options) ||
+		!SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relation->relid)) ||
+		!lake_try_in_place(describe, &change, is_metadata_error))
+		return NULL;
+	stored = options_find(GetForeignTable(relation->relid)->options, OPTION_TABLE_SETTINGS);
+	return strcmp(change.settings, stored != NULL ? stored : "") == 0 ? NULL : change.settings;
 }
 
 /*
@@ -155,7 +158,9 @@ store(void *arg)
 
 	/* TOAST needs a snapshot, which a commit does not have. */
 	PushActiveSnapshot(GetCatalogSnapshot(ForeignTableRelationId));
-	if (changed_row(catalog, relation->relid, change->settings) != NULL && lock_version(change))
+	if (change->location == NULL)
+		store_option(catalog, relation->relid, change);
+	else if (lock_version(change))
 	{
 		const char *uuid = relation->table->uuid;
 
@@ -171,14 +176,24 @@ void
 recorded_settings_store(const LakeRelation *relation, const char *settings, const char *location)
 {
 	SettingsChange change = {.relation = relation, .settings = settings, .location = location};
+	const ErrorData *error = settings == NULL ? NULL : lake_try_in_commit(store, &change);
 
-	if (settings != NULL)
-		try_step(store, &change);
+	if (error != NULL)
+		ereport(LOG,
+				errmsg("could not record the settings of foreign table \"%s\" for dumps: %s",
+					   relation->name, error->message));
+}
+
+void
+recorded_settings_update(const LakeRelation *relation)
+{
+	recorded_settings_store(relation, recorded_settings_of(relation, relation->table),
+							relation->table->metadata_location);
 }
 
 /* lake_try callback; arg points to the OID of the foreign table. */
 static void
-update_from_latest(void *arg)
+store_first(void *arg)
 {
 	Oid			relid = *(const Oid *) arg;
 	const LakeRelation *relation;
@@ -188,15 +203,14 @@ update_from_latest(void *arg)
 	/* Do not contact the catalog of any other table. */
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_get_table(relid, &options);
-	if (options_path(&options) != NULL || strcmp(server.catalog, DEFAULT_CATALOG) != 0)
+	if (!placeholder_is_possible(&server, &options))
 		return;
 	relation = lake_relation_open_latest(relid);
-	recorded_settings_store(relation, recorded_settings_of(relation, relation->table),
-							relation->table->metadata_location);
+	recorded_settings_store(relation, recorded_settings_of(relation, relation->table), NULL);
 }
 
 void
-recorded_settings_update(Oid relid)
+recorded_settings_begin(Oid relid)
 {
-	(void) lake_try(update_from_latest, &relid);
+	(void) lake_try(store_first, &relid);
 }

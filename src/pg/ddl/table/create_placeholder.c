@@ -132,8 +132,7 @@ has_own_catalog(Oid relid)
 
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
 	options_parse_identity(GetForeignTable(relid)->options, &options);
-	return options_path(&options) == NULL && placeholder_is_supported(&server) &&
-		strcmp(server.catalog, DEFAULT_CATALOG) == 0;
+	return placeholder_is_possible(&server, &options);
 }
 
 typedef struct EntryLookup
