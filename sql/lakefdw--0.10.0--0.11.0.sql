@@ -171,16 +171,26 @@ ALTER EVENT TRIGGER lakefdw_clear_leftovers ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_clear_leftovers IS
   'keeps the mirrors of dropped tables from obstructing a migration';
 
-CREATE EVENT TRIGGER lakefdw_collect_import ON ddl_command_start
-  WHEN TAG IN ('IMPORT FOREIGN SCHEMA')
+-- These two triggers get the tag IMPORT FOREIGN SCHEMA.
+DROP EVENT TRIGGER lakefdw_collect_commands;
+CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
+  WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
+    'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
+    'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE',
+    'CREATE TABLE AS', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP OWNED', 'DROP SCHEMA', 'DROP TABLE',
+    'IMPORT FOREIGN SCHEMA', 'SELECT INTO')
   EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
-ALTER EVENT TRIGGER lakefdw_collect_import ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_collect_import IS
-  'keeps REFRESH MATERIALIZED VIEW from hiding the imports of its functions';
+ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
 
-CREATE EVENT TRIGGER "!lakefdw_import_end" ON ddl_command_end
-  WHEN TAG IN ('IMPORT FOREIGN SCHEMA')
+DROP EVENT TRIGGER "!lakefdw_ddl_end";
+CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
+    'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT', 'IMPORT FOREIGN SCHEMA',
+    'ALTER DOMAIN', 'CREATE SERVER', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE VIEW')
   EXECUTE FUNCTION lake_private.lakefdw_ddl_end();
-ALTER EVENT TRIGGER "!lakefdw_import_end" ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER "!lakefdw_import_end" IS
-  'records the imported tables and their columns, for synchronization';
+ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
+  'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';

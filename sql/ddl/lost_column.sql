@@ -65,4 +65,33 @@ SELECT table_name, error FROM lake.table_list WHERE schema_name = 'lost_column' 
 DROP VIEW everything;
 SELECT * FROM lake.sync_table('t', drop_columns => true);
 SELECT table_name, error FROM lake.table_list WHERE schema_name = 'lost_column' ORDER BY 1;
+
+\echo == cached plans that fetch members, and a column with a default
+CREATE TYPE point2 AS (x int, y int);
+CREATE FOREIGN TABLE nested_engine (id int, p point2, doc jsonb, unit text) SERVER lake OPTIONS (create_if_missing 'true');
+INSERT INTO nested_engine VALUES (1, (1, 2), '{"a": 3}', 'kg');
+CREATE FOREIGN TABLE nested (id int, p point2, doc jsonb, unit text DEFAULT 'kg') SERVER lake OPTIONS ("table" 'nested_engine');
+PREPARE of_struct AS SELECT (p).x FROM nested;
+PREPARE of_document AS SELECT doc ->> 'a' FROM nested;
+PREPARE in_condition AS SELECT id FROM nested WHERE (p).x + id = 2;
+EXECUTE of_struct;
+EXECUTE of_document;
+EXECUTE in_condition;
+ALTER TABLE nested_engine DROP p, DROP doc, DROP unit;
+EXECUTE of_struct;
+EXECUTE of_document;
+EXECUTE in_condition;
+INSERT INTO nested (id, unit) VALUES (2, 'kg');
+INSERT INTO nested (id) VALUES (3);
+COPY nested (id) FROM stdin;
+4
+\.
+SELECT id FROM nested ORDER BY 1;
+\set VERBOSITY terse
+CREATE TABLE delta_engine (id int, unit text) USING delta WITH (server = 'lake', "delta.columnMapping.mode" = 'name');
+SELECT option_value AS location FROM pg_foreign_table, pg_options_to_table(ftoptions)
+WHERE ftrelid = 'delta_engine'::regclass AND option_name = 'location' \gset
+CREATE FOREIGN TABLE delta () SERVER lake OPTIONS (format 'delta', location :'location');
+ALTER TABLE delta_engine DROP unit;
+SELECT _change_type FROM lake.changes(NULL::delta, identifier_columns => '{unit}');
 DROP SCHEMA lost_column CASCADE;

@@ -219,6 +219,63 @@ CALL rename('fresh', 'stale');
 TABLE sync;
 TABLE secured;
 
+\echo == a managed table that leaves its lake table behind
+CALL start_over();
+CREATE TABLE hr.payroll (origin text) USING iceberg WITH (server = 'guarded');
+CREATE TABLE hr.bonus (origin text) USING delta WITH (server = 'guarded');
+DROP FOREIGN TABLE hr.payroll;
+ALTER TABLE hr.bonus SET SCHEMA writer;
+TABLE sync;
+DROP TABLE bonus;
+
+\echo == an unrelated ALTER TABLE does not accept a rename
+CALL start_over();
+CALL make('open', 'origin text, spare int');
+CALL make('secret', 'origin text, spare int');
+CALL make('staff', 'origin text, spare int, note text, ssn text');
+IMPORT FOREIGN SCHEMA hr LIMIT TO (open, secret) FROM SERVER guarded INTO hr;
+CREATE FOREIGN TABLE hr.staff (origin text, spare int, note text) SERVER guarded;
+REVOKE ALL ON hr.secret FROM regress_analyst;
+CALL rename('open', 'old');
+CALL rename('secret', 'open');
+ALTER TABLE staff DROP note;
+ALTER TABLE staff RENAME ssn TO note;
+\set VERBOSITY terse
+ALTER TABLE hr.open DROP spare;
+ALTER TABLE hr.staff DROP spare;
+ALTER TABLE hr.staff DROP note;
+TABLE hr.staff;
+
+\echo == a Delta table has no earlier schemas that would show a rename
+CREATE TABLE delta_staff (note text, ssn text) USING delta WITH (server = 'guarded', "delta.columnMapping.mode" = 'name');
+INSERT INTO delta_staff VALUES ('public', 'private');
+SELECT option_value AS location FROM pg_foreign_table, pg_options_to_table(ftoptions)
+WHERE ftrelid = 'delta_staff'::regclass AND option_name = 'location' \gset
+CREATE FOREIGN TABLE delta_notes (note text) SERVER guarded OPTIONS (format 'delta', location :'location');
+TABLE delta_notes;
+ALTER TABLE delta_staff DROP note;
+ALTER TABLE delta_staff RENAME ssn TO note;
+TABLE delta_notes;
+DROP TABLE delta_notes, delta_staff;
+
+\echo == a renamed table that cannot be loaded keeps its foreign table
+CALL start_over();
+CALL make('before');
+TABLE sync;
+CALL rename('before', 'after');
+UPDATE lake.iceberg_tables SET metadata_location = metadata_location || '.lost' WHERE catalog_name = 'guarded';
+SELECT table_name, action, CASE table_name WHEN 'before' THEN detail END FROM sync;
+UPDATE lake.iceberg_tables SET metadata_location = left(metadata_location, -5) WHERE catalog_name = 'guarded';
+TABLE sync;
+
+\echo == updating only a record blocks no reader
+DELETE FROM lake_private.seen_columns WHERE relid = 'hr.after'::regclass;
+BEGIN;
+TABLE sync;
+SELECT mode FROM pg_locks WHERE relation = 'hr.after'::regclass ORDER BY 1;
+COMMIT;
+SELECT count(*) FROM lake_private.seen_columns WHERE relid = 'hr.after'::regclass;
+
 DROP SCHEMA hr, writer CASCADE;
 SELECT count(*) FROM lake_private.seen_tables WHERE server = 'guarded';
 SELECT count(*) FROM lake_private.seen_columns WHERE relid NOT IN (SELECT oid FROM pg_class);

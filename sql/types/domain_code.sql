@@ -35,6 +35,53 @@ CREATE DOMAIN trusted AS text CHECK (length(VALUE) < 4 AND VALUE <> current_user
 CREATE FOREIGN TABLE of_superuser (s trusted) SERVER lake OPTIONS ("table" 'engine');
 TABLE of_superuser;
 
+\echo == members of a struct, and the old values of an upsert
+CREATE TYPE raw_contact AS (a text);
+CREATE TYPE contact AS (a address);
+CREATE FOREIGN TABLE card_engine (id int NOT NULL, c raw_contact, a text) SERVER lake OPTIONS (create_if_missing 'true');
+INSERT INTO card_engine VALUES (1, ROW('nobody'), 'nobody');
+CREATE FOREIGN TABLE cards (id int NOT NULL, c contact, a address) SERVER lake OPTIONS ("table" 'card_engine', primary_key 'id');
+INSERT INTO heap (a) SELECT (c).a FROM cards;
+INSERT INTO cards (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET c = NULL RETURNING a;
+
+\echo == any reader checks the constraints that call only built-in functions
+CREATE TYPE mood AS ENUM ('sad', 'ok');
+CREATE TYPE span AS (low int, high int);
+CREATE DOMAIN past AS date CHECK (VALUE <= now() AND VALUE::text <> '' AND VALUE < current_date + 1);
+CREATE DOMAIN cheerful AS mood CHECK (VALUE IN ('ok') AND coalesce(VALUE, 'ok')::text <> 'sad');
+CREATE DOMAIN ordered AS span CHECK ((VALUE).low <= (VALUE).high);
+CREATE DOMAIN sneaky AS date CHECK (set_config('application_name', 'taken', false) <> '');
+CREATE FUNCTION mood_json(mood) RETURNS json LANGUAGE plpgsql AS $$ BEGIN RAISE 'ran as %', current_user; END $$;
+CREATE CAST (mood AS json) WITH FUNCTION mood_json;
+CREATE DOMAIN indirect AS mood CHECK (to_json(VALUE) IS NOT NULL);
+SELECT format('ALTER TYPE %s OWNER TO regress_author', name)
+FROM unnest('{mood, span, past, cheerful, ordered, sneaky, indirect}'::text[]) name \gexec
+CREATE FOREIGN TABLE event_engine (id int, at date, m mood, s span) SERVER lake OPTIONS (create_if_missing 'true');
+INSERT INTO event_engine VALUES (1, '2000-01-01', 'ok', (1, 2)), (2, '3000-01-01', 'sad', (2, 1));
+CREATE FOREIGN TABLE events (id int, at past, m cheerful, s ordered) SERVER lake OPTIONS ("table" 'event_engine');
+CREATE FOREIGN TABLE traps (at sneaky, m indirect) SERVER lake OPTIONS ("table" 'event_engine');
+GRANT SELECT ON events, traps TO PUBLIC;
+SET ROLE regress_reader;
+SELECT id, at = '2000-01-01', m, s FROM events WHERE id = 1;
+SELECT at FROM events;
+SELECT at, count(*) FROM events GROUP BY 1;
+SELECT m FROM events;
+SELECT s FROM events;
+SELECT at FROM traps;
+SELECT m FROM traps;
+RESET ROLE;
+
+\echo == the code of another role does not use the search path of its reader
+CREATE FUNCTION has_safe_path() RETURNS boolean LANGUAGE sql RETURN current_setting('search_path') = 'pg_catalog, pg_temp';
+CREATE DOMAIN guarded AS int CHECK (has_safe_path());
+CREATE FOREIGN TABLE paths (id guarded) SERVER lake OPTIONS ("table" 'engine');
+GRANT SELECT ON paths TO PUBLIC;
+SET ROLE regress_reader;
+TABLE paths;
+RESET ROLE;
+ALTER DOMAIN guarded OWNER TO regress_author;
+TABLE paths;
+
 \echo == another role runs no code of the author
 SET ROLE regress_reader;
 SELECT s FROM t;

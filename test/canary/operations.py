@@ -409,7 +409,39 @@ TRANSPARENT = each("spanning", [
     "stop_tiering('{t}')",
 )) + each("typed", calls("set_tiering('{t}', transparent => true)"))
 
-ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT
+# The table "engine" stands for another engine, which knows nothing of the author's domains.
+OTHER_ENGINE = as_author("""
+    CREATE TYPE bare_pair AS (f int);
+    CREATE DOMAIN past AS date CHECK (VALUE <= now());
+    CREATE DOMAIN known AS grade CHECK (ARRAY[VALUE] = ARRAY[VALUE] AND to_json(VALUE) IS NOT NULL);
+    CREATE FOREIGN TABLE engine (id int NOT NULL, at date, d int, o text, a int[], p bare_pair, spare int)
+        SERVER lake OPTIONS (namespace 'theirs', create_if_missing 'true');
+    INSERT INTO engine VALUES (1, '2000-01-01', 1, 'a', '{1}', ROW(1), 1);
+    CREATE FOREIGN TABLE n (id int NOT NULL, at past, d dom CHECK (d > hit('check')), o known, a element[], p pair,
+        spare int DEFAULT hit('default'))
+        SERVER lake OPTIONS (namespace 'theirs', "table" 'engine', primary_key 'id')""") + "; "
+SYNC = "SELECT * FROM lake.sync_namespace('lake', 'theirs', 'app')"
+LEFTOVER = as_author("""
+    CREATE TYPE doomed.state AS ENUM ('new');
+    CREATE TABLE doomed.t (id int PRIMARY KEY, s doomed.state, d dom, a element[], p pair);
+    INSERT INTO doomed.t VALUES (1, 'new', 1, '{1}', ROW(1));
+    SELECT lake.mirror('doomed.t', 'lake'); DROP TABLE doomed.t""") + "; "
+
+FOLLOWING = once([OTHER_ENGINE + sql for sql in (
+    "SELECT at FROM n",
+    "SELECT o FROM n",
+    "SELECT d, a, p FROM n",
+    "SELECT (p).f FROM n",
+)], None, EVERYONE) + once([OTHER_ENGINE + sql for sql in (
+    "ALTER TABLE engine ADD more int; " + SYNC,
+    "ALTER TABLE engine DROP spare; " + SYNC,
+    "ALTER TABLE engine RENAME spare TO other; ALTER TABLE engine ALTER d TYPE bigint; " + SYNC,
+)]) + once(["CREATE SCHEMA doomed AUTHORIZATION author; " + LEFTOVER + sql for sql in (
+    "DROP TYPE doomed.state",
+    "DROP TYPE doomed.state; DROP SCHEMA doomed",
+)], None, OWNERS[2:])
+
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT + FOLLOWING
 
 # These must use parallel workers, as each of their roles.
 WITH_WORKERS = once([

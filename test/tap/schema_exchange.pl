@@ -117,8 +117,9 @@ check('create_changelog_view', $lake, "SELECT FROM lake.create_changelog_view('t
 check('CREATE TABLE AS', '', "CREATE TABLE tables.new USING iceberg AS SELECT 'x'::types.e",
 	"$type tables.new", 'types.e');
 check('sync_table',
-	"$lake; CREATE FOREIGN TABLE tables.new (id int) SERVER lake OPTIONS (\"table\" 't')",
-	"SELECT FROM lake.sync_table('tables.new')", 'SELECT count(at) FROM tables.new', 2);
+	"$lake; CREATE FOREIGN TABLE tables.new (id int, at date) SERVER lake OPTIONS (\"table\" 't');
+	ALTER TABLE tables.t ADD more int DEFAULT 1",
+	"SELECT FROM lake.sync_table('tables.new')", 'SELECT count(more) FROM tables.new', 2);
 check('sync_namespace', "CREATE TABLE tables.t USING iceberg AS SELECT 'x'::types.e",
 	"SELECT FROM lake.sync_namespace('lake', 'tables', 'mirrors')", "$type mirrors.t", 'types.e');
 check('archive_partition',

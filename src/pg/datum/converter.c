@@ -6,6 +6,8 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
@@ -85,6 +87,22 @@ copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
 		nulls[i] = vector->nulls[selection[i]] != 0;
 }
 
+/*
+ * Prepares to run the user-defined code of domains.  Unless that code is a reader's own, names in it
+ * must not be looked up in the reader's search_path, where a third role could capture them.
+ */
+static SavedIdentity
+begin_validation(const ColumnConverter *converter)
+{
+	Oid			owner = identity_owner_of_domains(converter->validated_types);
+	bool		is_own = OidIsValid(owner) ? owner == GetUserId() : superuser();
+
+	if (is_own || !converter->validates_for_reader)
+		return identity_reduce(owner);
+	return identity_restrict(OidIsValid(owner) && has_privs_of_role(GetUserId(), owner) ?
+							 owner : GetUserId());
+}
+
 static void
 check_domain(ColumnConverter *converter, const Datum *values, const bool *nulls, uint32 count)
 {
@@ -92,8 +110,7 @@ check_domain(ColumnConverter *converter, const Datum *values, const bool *nulls,
 
 	if (converter->validated_types != NIL)
 	{
-		SavedIdentity caller =
-			identity_reduce(identity_owner_of_domains(converter->validated_types));
+		SavedIdentity caller = begin_validation(converter);
 
 		for (uint32 i = 0; i < count; i++)
 			domain_check(values[i], nulls[i], converter->type_oid,
@@ -103,8 +120,7 @@ check_domain(ColumnConverter *converter, const Datum *values, const bool *nulls,
 	}
 	if (converter->trusted_check == NULL)
 		converter->trusted_check = domain_check_create(context, converter->type_oid);
-	for (uint32 i = 0; i < count; i++)
-		domain_check_value(converter->trusted_check, values[i], nulls[i]);
+	domain_check_values(converter->trusted_check, values, nulls, count);
 }
 
 /* Does all of converter_convert() except checking the converter's own domain. */

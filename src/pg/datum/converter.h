@@ -51,6 +51,7 @@ struct ColumnConverter
 								 * depth */
 	DomainCheck *trusted_check; /* used unless validated_types is set */
 	List	   *validated_types;	/* see column_converter_validate() */
+	bool		validates_for_reader;	/* see column_converter_check_all() */
 	bool		has_resources;	/* can an error leave more than memory behind? */
 	bool		builds_documents;	/* are its values json or jsonb? */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */

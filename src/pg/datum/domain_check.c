@@ -28,6 +28,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "pg/datum/built_in_code.h"
 #include "pg/datum/domain_check.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
@@ -39,6 +40,9 @@ struct DomainCheck
 {
 	Oid			domain;
 	bool		not_null;
+	bool		wants_harmless; /* include the harmless ones of left_out? */
+	bool		is_extended;	/* has one been included? */
+	bool		has_user_code;	/* has one been found not to be harmless? */
 	List	   *left_out;		/* OIDs of the constraints that are not
 								 * trusted */
 	List	   *constraints;	/* DomainConstraintState */
@@ -161,10 +165,17 @@ add_constraints(DomainCheck *check, Oid type_oid)
 		constraint->name = pstrdup(NameStr(((Form_pg_constraint) GETSTRUCT(row))->conname));
 		constraint->check_expr = stringToNode(TextDatumGetCString(tree));
 		if (is_untrusted((Node *) constraint->check_expr, &(Trust) {.has_extensions = true}))
+		{
 			check->left_out = lappend_oid(check->left_out,
 										  ((Form_pg_constraint) GETSTRUCT(row))->oid);
-		else
-			check->constraints = lappend(check->constraints, constraint);
+			if (!check->wants_harmless || !expression_is_harmless((Node *) constraint->check_expr))
+			{
+				check->has_user_code = true;
+				continue;
+			}
+			check->is_extended = true;
+		}
+		check->constraints = lappend(check->constraints, constraint);
 	}
 	return type;
 }
@@ -179,9 +190,11 @@ compare_names(const ListCell *a, const ListCell *b)
 
 /* Returns a palloc'd DomainCheck whose constraints have not been compiled. */
 static DomainCheck *
-read_constraints(Oid domain)
+read_constraints(Oid domain, bool wants_harmless)
 {
 	DomainCheck *check = palloc0(sizeof *check);
+
+	check->wants_harmless = wants_harmless;
 
 	/* A constraint can rely on those of its base type, and on earlier names. */
 	for (Oid type = domain; OidIsValid(type);)
@@ -197,22 +210,49 @@ read_constraints(Oid domain)
 	return check;
 }
 
-DomainCheck *
-domain_check_create(MemoryContext context, Oid domain)
+/* Forbids user-defined code if a check needs that.  Returns whether it was forbidden before. */
+static bool
+begin_evaluation(const DomainCheck *check)
+{
+	return identity_forbid_user_code(check->is_extended || identity_forbids_user_code());
+}
+
+static DomainCheck *
+create_check(MemoryContext context, Oid domain, bool wants_harmless)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	DomainCheck *check = read_constraints(domain);
+	DomainCheck *check = read_constraints(domain, wants_harmless);
+	bool		was_forbidden = begin_evaluation(check);
 
 	foreach_ptr(DomainConstraintState, constraint, check->constraints)
 		constraint->check_exprstate = ExecInitExpr(expression_planner(constraint->check_expr),
 												   NULL);
+	(void) identity_forbid_user_code(was_forbidden);
 	check->context = CreateStandaloneExprContext();
 	MemoryContextSwitchTo(caller);
 	return check;
 }
 
-void
-domain_check_value(DomainCheck *check, Datum value, bool is_null)
+DomainCheck *
+domain_check_create(MemoryContext context, Oid domain)
+{
+	return create_check(context, domain, false);
+}
+
+DomainCheck *
+domain_check_create_harmless(MemoryContext context, Oid domain)
+{
+	return create_check(context, domain, true);
+}
+
+bool
+domain_check_is_extended(const DomainCheck *check)
+{
+	return check != NULL && check->is_extended;
+}
+
+static void
+check_value(DomainCheck *check, Datum value, bool is_null)
 {
 	if (is_null && check->not_null)
 		ereport(ERROR,
@@ -234,6 +274,22 @@ domain_check_value(DomainCheck *check, Datum value, bool is_null)
 	ReScanExprContext(check->context);
 }
 
+void
+domain_check_values(DomainCheck *check, const Datum *values, const bool *nulls, uint32 count)
+{
+	bool		was_forbidden = begin_evaluation(check);
+
+	for (uint32 i = 0; i < count; i++)
+		check_value(check, values[i], nulls[i]);
+	(void) identity_forbid_user_code(was_forbidden);
+}
+
+void
+domain_check_value(DomainCheck *check, Datum value, bool is_null)
+{
+	domain_check_values(check, &value, &is_null, 1);
+}
+
 /* Tree mutator that replaces VALUE with the expression arg. */
 static Node *
 replace_value(Node *node, void *arg)
@@ -247,7 +303,7 @@ replace_value(Node *node, void *arg)
 List *
 domain_check_conditions(Expr *value)
 {
-	DomainCheck *check = read_constraints(exprType((Node *) value));
+	DomainCheck *check = read_constraints(exprType((Node *) value), false);
 	List	   *conditions = NIL;
 
 	if (check->not_null)
@@ -296,18 +352,19 @@ uses_only_superusers(const List *constraints)
 DomainCode
 domain_check_user_code(Oid type_oid)
 {
-	DomainCode	code = {.may_run = !identity_has_other_caller()};
+	DomainCode	code = {.is_harmless = true, .may_run = !identity_has_other_caller()};
 	Oid			only_owner = InvalidOid;
 
 	foreach_oid(part, type_oid < FirstUnpinnedObjectId ? NIL : typemap_contained_types(type_oid))
 	{
-		DomainCheck check = {part};
+		DomainCheck check = {.domain = part, .wants_harmless = true};
 		Oid			owner;
 
 		if (get_typtype(part) != TYPTYPE_DOMAIN && !type_is_rowtype(part))
 			continue;
 		owner = add_constraints(&check, part)->typowner;
 		code.exists |= check.left_out != NIL;
+		code.is_harmless &= !check.has_user_code;
 		if (superuser_arg(owner))
 		{
 			code.may_run &= uses_only_superusers(check.left_out);

@@ -14,12 +14,22 @@ extern bool expression_is_built_in(Node *expression);
 /* Compiles the trusted constraints of a domain and of its base types.  The result is in context. */
 extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
 
+/* Likewise, but includes the constraints that expression_is_harmless() accepts. */
+extern DomainCheck *domain_check_create_harmless(MemoryContext context, Oid domain);
+
+/* Has that included any?  check may be NULL. */
+extern bool domain_check_is_extended(const DomainCheck *check);
+
 /* Raises 23502 or 23514 if a value violates one of them. */
+extern void domain_check_values(DomainCheck *check, const Datum *values, const bool *nulls,
+								uint32 count);
+
+/* Likewise for one value */
 extern void domain_check_value(DomainCheck *check, Datum value, bool is_null);
 
 /*
- * Returns the same constraints as a list of planned conditions on a value of a domain type.  The
- * value is valid unless one of them is false.  They must be evaluated in this order.
+ * Returns the trusted constraints as a list of planned conditions on a value of a domain type.
+ * The value is valid unless one of them is false.  They must be evaluated in this order.
  */
 extern List *domain_check_conditions(Expr *value);
 
@@ -30,6 +40,7 @@ extern bool domain_check_is_partial(Oid type_oid);
 typedef struct DomainCode
 {
 	bool		exists;
+	bool		is_harmless;	/* are all of them? */
 	bool		may_run;		/* can the user run them, and no role gain by
 								 * it? */
 } DomainCode;

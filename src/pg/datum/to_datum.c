@@ -215,7 +215,7 @@ bool
 column_converter_checks_own_domain(const ColumnConverter *converter)
 {
 	return converter->checks_domain && list_length(converter->domain_parts) == 1 &&
-		converter->validated_types == NIL;
+		converter->validated_types == NIL && !domain_check_is_extended(converter->trusted_check);
 }
 
 void
@@ -247,12 +247,21 @@ column_converter_check_all(ColumnConverter *converter)
 	code = domain_check_user_code(converter->type_oid);
 	if (!code.exists)
 		return;
+	if (code.is_harmless)
+	{
+		foreach_ptr(ColumnConverter, part, converter->domain_parts)
+			part->trusted_check = domain_check_create_harmless(GetMemoryChunkContext(converter),
+															   part->type_oid);
+		return;
+	}
 	if (!code.may_run)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot check the values of column \"%s\" against type %s",
 					   converter->column_name, format_type_be(converter->type_oid)),
-				errdetail("Its constraints call user-defined code, which would run with the privileges of another role."),
+				errdetail("Its constraints call user-defined code or volatile functions, which would run with the privileges of another role."),
 				errhint("Declare the column with the domain's base type, and cast its values to the domain."));
+	foreach_ptr(ColumnConverter, part, converter->domain_parts)
+		part->validates_for_reader = true;
 	column_converter_validate(converter);
 }

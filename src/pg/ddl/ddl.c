@@ -521,6 +521,7 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	change->after.options = ddl_store_key_name(relid);
 	nest_level = begin_table();
 	ddl_bind(change);
+	ddl_seen_check(change);
 	if (description != NULL)
 		ddl_record_event(change, description);
 	if (applies)

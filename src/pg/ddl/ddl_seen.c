@@ -22,6 +22,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/lookahead.h"
 #include "pg/relation/managed_record.h"
+#include "pg/relation/seen_check.h"
 #include "pg/relation/seen_columns.h"
 #include "pg/relation/seen_tables.h"
 #include "pg/util/compat.h"
@@ -82,8 +83,8 @@ advance(const TableChange *change, const SeenColumns *seen)
 }
 
 /*
- * Records that the schema maps a lake table.  A fixed version does not stand for the table, and a
- * managed one goes with its foreign table.
+ * Records that the schema maps a lake table.  A fixed version does not stand for the table.  A
+ * managed one usually goes with its foreign table, and managed_table.c records it if it does not.
  */
 static void
 record_table(Oid relid, const char *uuid)
@@ -127,6 +128,39 @@ ddl_seen_created(const TableChange *change, bool imports_columns)
 	}
 	seen_columns_store(change->relid, has_schema(change) ? advance(change, &first) : &first);
 	record_mapping(change);
+}
+
+/* Has the command itself chosen the lake table? */
+static bool
+chooses_table(const TableChange *change)
+{
+	const LakeTableOptions *before = &change->before.parsed;
+	const LakeTableOptions *after = &change->after.parsed;
+
+	return !seen_idents_equal(options_ident(before), options_ident(after)) ||
+		!strings_equal(before->table_uuid, after->table_uuid);
+}
+
+/* Synchronization has made this check before it issues any command. */
+void
+ddl_seen_check(const TableChange *change)
+{
+	List	   *keys = NIL;
+
+	if (!has_schema(change) || ddl_is_following_lake() || chooses_table(change))
+		return;
+	for (int i = 0; i < change->column_count; i++)
+	{
+		ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (before->is_stored && after->is_stored &&
+			!ddl_sets_option(before->options, after->options, "column_name") &&
+			!ddl_sets_option(before->options, after->options, "field_id"))
+			keys = lappend(keys, &before->key);
+	}
+	seen_check_altered(change->relid, &change->after.parsed, change->after.scope.table,
+					   ddl_seen_columns(change, &change->before), keys);
 }
 
 void

@@ -14,6 +14,12 @@
  */
 extern void ddl_seen_created(const TableChange *change, bool imports_columns);
 
+/*
+ * After ddl_bind(), raises 55000 if the table fails seen_check_table() in a way that the command
+ * does not concern.  Recording the command would accept that rename.
+ */
+extern void ddl_seen_check(const TableChange *change);
+
 /* Updates the record of a foreign table after ddl_bind(), if that could open the lake table. */
 extern void ddl_seen_altered(const TableChange *change);
 

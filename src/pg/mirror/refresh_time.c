@@ -10,8 +10,10 @@
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
+#include "base/text.h"
 #include "pg/functions/arguments.h"
 #include "pg/mirror/refresh_time.h"
+#include "pg/pending/pending_table.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 #include "table/segment.h"
@@ -61,11 +63,53 @@ find_refresh(const LakeRelation *relation, int64 id, bool same_rows)
 	return NULL;
 }
 
+/* Has this transaction written to the table, other than in a refresh? */
+static bool
+has_pending_rows(const LakeRelation *relation)
+{
+	for (const PendingTable *log = pending_find(relation); log != NULL; log = log->previous)
+	{
+		if (pending_changes_rows(log) &&
+			!strings_equal(log->replica_mark.key, SUMMARY_MIRROR_REFRESH))
+			return true;
+	}
+	return false;
+}
+
+/* Has any snapshot since a time changed rows, other than in a refresh?  It may be a staged one. */
+static bool
+has_later_rows(const LakeRelation *relation, int64 time_ms)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	const SnapshotInfo *info;
+
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (info->timestamp_ms >= time_ms && !snapshot_has_operation(info, "replace") &&
+			snapshot_summary_value(info, SUMMARY_MIRROR_REFRESH) == NULL)
+			return true;
+	}
+	return false;
+}
+
 bool
 refresh_wrote_all_rows(const LakeRelation *relation)
 {
-	return relation->snapshot == NULL ||
-		find_refresh(relation, relation->snapshot->id, true) != NULL;
+	const LakeTable *table = relation->table;
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+	int64		last_ms = 0;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		const SnapshotInfo *refresh = find_refresh(relation, refs[i].snapshot_id, true);
+
+		if (refresh == NULL)
+			return false;
+		last_ms = Max(last_ms, refresh->timestamp_ms);
+	}
+	return !has_pending_rows(relation) && !has_later_rows(relation, last_ms);
 }
 
 void

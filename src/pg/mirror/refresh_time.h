@@ -10,7 +10,7 @@
 extern void refresh_time_report(const LakeRelation *relation, const LakeSnapshot *snapshot,
 								int64 time_us);
 
-/* Has nothing but compaction followed the last refresh?  A table without snapshots passes. */
+/* Have only refreshes written rows that a branch, a staged snapshot or this transaction has? */
 extern bool refresh_wrote_all_rows(const LakeRelation *relation);
 
 #endif							/* LAKE_REFRESH_TIME_H */

@@ -19,6 +19,7 @@
 #include "pg/pushdown/evaluation.h"
 #include "pg/pushdown/quals/quals.h"
 #include "pg/relation/replica.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 bool		plan_reads_lake = false;
@@ -108,25 +109,39 @@ plan_can_widen(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info)
 	return can_translate(root, baserel, info, true) && scan_can_evaluate((Node *) info->clause);
 }
 
-/* May a scan run the user-defined code of a domain, which need not be safe in a worker? */
+/* Does a scan check the constraints of its domains that need not be safe in a worker? */
+static bool
+checks_all_domains(Oid relid)
+{
+	LakeTableOptions options;
+
+	options_parse_identity(GetForeignTable(relid)->options, &options);
+	return !options.shares_schema && !replica_table.is_replica(relid);
+}
+
+/* May a scan run such a constraint?  The costlier tests come last. */
 static bool
 runs_user_code(Oid relid)
 {
 	Relation	rel = table_open(relid, NoLock);
-	bool		result = false;
-	LakeTableOptions options;
+	List	   *types = NIL;
 
-	for (int i = 0; !result && i < RelationGetNumberOfAttributes(rel); i++)
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
 		Oid			type = TupleDescAttr(RelationGetDescr(rel), i)->atttypid;
 
-		result = type >= FirstNormalObjectId && domain_check_user_code(type).exists;
+		if (type >= FirstNormalObjectId)
+			types = list_append_unique_oid(types, type);
 	}
 	table_close(rel, NoLock);
-	if (!result)
+	if (types == NIL || !checks_all_domains(relid))
 		return false;
-	options_parse_identity(GetForeignTable(relid)->options, &options);
-	return !options.shares_schema && !replica_table.is_replica(relid);
+	foreach_oid(type, types)
+	{
+		if (domain_check_user_code(type).exists)
+			return true;
+	}
+	return false;
 }
 
 /*

@@ -7,9 +7,11 @@
  */
 #include "postgres.h"
 
+#include "common/hashfn.h"
 #include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
 #include "utils/builtins.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -28,16 +30,36 @@
 typedef struct CheckedTable
 {
 	Oid			relid;
-	int32		schema_id;
-	char		uuid[40];
+	uint64		digest;			/* see schema_digest() */
 } CheckedTable;
 
 /* Spares most statements the reading of a record.  The index is a remainder of the OID. */
 static CheckedTable checked_tables[127];
 
+/* A foreign table for which scan_neighbors() has found nothing */
+typedef struct LoneTable
+{
+	Oid			relid;
+	uint64		catalog_changes;
+	char		uuid[40];
+} LoneTable;
+
+/* Spares the statements on a replaced table that scan.  It is indexed like checked_tables. */
+static LoneTable lone_tables[127];
+
+/* Counts the changes to relations and their options.  It is 0 until we have begun to count. */
+static uint64 catalog_changes = 0;
+
+/* Relation cache callback */
+static void
+count_change(Datum arg, Oid relid)
+{
+	catalog_changes++;
+}
+
 /* Returns the other foreign tables of a table's schema and server that are bound to a UUID. */
 static List *
-find_neighbors(Oid relid, const char *uuid)
+scan_neighbors(Oid relid, const char *uuid)
 {
 	List	   *neighbors = NIL;
 
@@ -52,6 +74,30 @@ find_neighbors(Oid relid, const char *uuid)
 		if (own != NULL && text_equal_ignore_case(own, uuid))
 			neighbors = lappend_oid(neighbors, other);
 	}
+	return neighbors;
+}
+
+/* Like scan_neighbors(), but remembers an empty result. */
+static List *
+find_neighbors(Oid relid, const char *uuid)
+{
+	LoneTable  *lone = &lone_tables[relid % lengthof(lone_tables)];
+	LoneTable	found = {.relid = relid};
+	List	   *neighbors;
+
+	if (catalog_changes == 0)
+	{
+		CacheRegisterRelcacheCallback(count_change, 0);
+		catalog_changes = 1;
+	}
+	if (lone->relid == relid && lone->catalog_changes == catalog_changes &&
+		strcmp(lone->uuid, uuid) == 0)
+		return NIL;
+	found.catalog_changes = catalog_changes;
+	strlcpy(found.uuid, uuid, sizeof found.uuid);
+	neighbors = scan_neighbors(relid, uuid);
+	if (neighbors == NIL)
+		*lone = found;
 	return neighbors;
 }
 
@@ -114,10 +160,9 @@ check_replacement(Oid relid, const LakeTableOptions *options, const char *uuid)
 
 /* Checks a foreign table that is bound only by names.  Returns whether its record is up to date. */
 static bool
-check_names(Oid relid, const LakeTableOptions *options, const LakeTable *table)
+check_names(Oid relid, const LakeTableOptions *options, const LakeTable *table,
+			const SeenColumns *seen, const List *keys)
 {
-	List	   *keys = seen_columns_keys(relid);
-	const SeenColumns *seen = seen_columns_read(relid, keys);
 	const ColumnKey *exposed;
 
 	if (seen->uuid != NULL && !text_equal_ignore_case(seen->uuid, table->uuid))
@@ -135,25 +180,55 @@ check_names(Oid relid, const LakeTableOptions *options, const LakeTable *table)
 	return true;
 }
 
+/* Checks a foreign table that names a UUID.  Returns whether check_names() must check it instead. */
+static bool
+check_uuid(Oid relid, const LakeTableOptions *options, const LakeTable *table)
+{
+	if (table->uuid == NULL || options->metadata_location != NULL)
+		return false;
+	if (options->table_uuid != NULL && !text_equal_ignore_case(options->table_uuid, table->uuid))
+		check_replacement(relid, options, table->uuid);
+	return options->table_uuid == NULL;
+}
+
+/* Hashes all that check_names() reads of a lake table.  Not every format numbers its schemas. */
+static uint64
+schema_digest(const LakeTable *table)
+{
+	uint64		digest = hash_bytes_extended((const unsigned char *) table->uuid,
+											 (int) strlen(table->uuid), 0);
+
+	for (int i = 0; i < table->schema->field_count; i++)
+	{
+		const LakeField *field = &table->schema->fields[i];
+
+		digest = hash_bytes_extended((const unsigned char *) field->name, (int) strlen(field->name),
+									 hash_combine64(digest, (uint32) field->id));
+	}
+	return digest;
+}
+
 void
 seen_check_table(Oid relid, const LakeTableOptions *options, const LakeTable *table)
 {
 	CheckedTable *checked = &checked_tables[relid % lengthof(checked_tables)];
+	uint64		digest;
+	List	   *keys;
 
-	/* The first update script opens tables before the records exist. */
-	if (table->uuid == NULL || options->metadata_location != NULL || !extension_is_supported())
+	if (!check_uuid(relid, options, table))
 		return;
-	if (options->table_uuid != NULL)
-	{
-		if (!text_equal_ignore_case(options->table_uuid, table->uuid))
-			check_replacement(relid, options, table->uuid);
+	digest = schema_digest(table);
+	if (checked->relid == relid && checked->digest == digest)
 		return;
-	}
-	if (checked->relid == relid && checked->schema_id == table->schema->id &&
-		strcmp(checked->uuid, table->uuid) == 0)
-		return;
-	if (!check_names(relid, options, table))
-		return;
-	*checked = (CheckedTable) {.relid = relid, .schema_id = table->schema->id};
-	strlcpy(checked->uuid, table->uuid, sizeof checked->uuid);
+	keys = seen_columns_keys(relid);
+	if (check_names(relid, options, table, seen_columns_read(relid, keys), keys))
+		*checked = (CheckedTable) {.relid = relid, .digest = digest};
+}
+
+void
+seen_check_altered(Oid relid, const LakeTableOptions *options, const LakeTable *table,
+				   const SeenColumns *seen, const List *keys)
+{
+	if (check_uuid(relid, options, table))
+		(void) check_names(relid, options, table, seen, keys);
 }

@@ -5,6 +5,7 @@
 #define LAKE_SEEN_CHECK_H
 
 #include "pg/config/option.h"
+#include "pg/relation/seen_columns.h"
 #include "table/format.h"
 
 /*
@@ -18,5 +19,12 @@ extern bool seen_as_other_table(Oid relid, const LakeTableOptions *options, cons
  * read it anyway, or would show a column that it leaves out.
  */
 extern void seen_check_table(Oid relid, const LakeTableOptions *options, const LakeTable *table);
+
+/*
+ * Likewise during ALTER TABLE, given the options and the record from before the command.  "keys" has
+ * the ColumnKeys of the columns that the command has neither dropped nor bound anew.
+ */
+extern void seen_check_altered(Oid relid, const LakeTableOptions *options, const LakeTable *table,
+							   const SeenColumns *seen, const List *keys);
 
 #endif							/* LAKE_SEEN_CHECK_H */

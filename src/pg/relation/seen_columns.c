@@ -354,30 +354,16 @@ seen_columns_judge(const SeenColumns *seen, const LakeTable *table, const LakeSc
 	return verdicts;
 }
 
-/* Does an earlier schema show that a recorded field has been renamed? */
-static bool
-was_renamed(const SeenField *seen, const LakeField *field, const LakeTable *table)
-{
-	for (int i = 0; strcmp(seen->name, field->name) != 0 && i < table->schema_count; i++)
-	{
-		const LakeField *old = lake_schema_find_id(table->schemas[i], field->id);
-
-		if (old != NULL && seen->id == old->id && strcmp(seen->name, old->name) == 0)
-			return true;
-	}
-	return false;
-}
-
 const ColumnKey *
 seen_columns_find_exposed(const SeenColumns *seen, const List *keys, const LakeTable *table)
 {
 	const LakeSchema *schema = table->schema;
 	const SeenField **matches = match_fields(seen, table, schema);
 
-	for (int i = 0; i < schema->field_count; i++)
+	for (int i = 0; has_same_ids(seen, table) && i < schema->field_count; i++)
 	{
-		if (matches[i] == NULL || matches[i]->is_shown ||
-			!was_renamed(matches[i], &schema->fields[i], table))
+		if (matches[i] == NULL || matches[i]->is_shown || matches[i]->id != schema->fields[i].id ||
+			strcmp(matches[i]->name, schema->fields[i].name) == 0)
 			continue;
 		foreach_ptr(const ColumnKey, key, keys)
 		{

@@ -4,7 +4,8 @@
  * lake.sync_namespace() imports only tables that are new to a schema, because default privileges
  * would let other roles read any others.  A table is recognized by its UUID after a rename, and by
  * its name after a replacement.  A row outlives its foreign table, so no command that removes one
- * from the schema needs to be followed.
+ * from the schema needs to be followed.  The exception is a managed table, which gets a row only
+ * when it leaves its lake table behind.
  *
  * The rows identify servers and schemas by name, so that they can be dumped.  Event triggers keep
  * those names current.  The row with an empty table name stands for the namespace itself.

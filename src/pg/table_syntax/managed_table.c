@@ -56,6 +56,7 @@
 #include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/managed_record.h"
+#include "pg/relation/seen_tables.h"
 #include "pg/table_syntax/before_drop.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -157,6 +158,22 @@ find_tables(EventObjects kind)
 }
 
 /* ---- the lake table ---- */
+
+/* Keeps synchronization from importing a lake table that its managed table has left behind. */
+static void
+leave_behind(const Followed *followed)
+{
+	const char *uuid = followed->options.table_uuid;
+	SeenTable	table = {.state = SEEN_LEFT_OUT, .uuid = uuid == NULL ? "" : uuid};
+
+	if (followed->schema == NULL || !followed->options.is_managed || !extension_is_supported())
+		return;
+	table.place = (SeenPlace) {
+		.server = followed->server->servername, .schema = followed->schema,
+		.ident = options_ident(&followed->options)
+	};
+	seen_tables_store(&table);
+}
 
 static bool
 is_transactional(const Followed *followed)
@@ -355,9 +372,12 @@ drop_entry(Followed *followed, const EventTriggerData *trigger)
 	error_context_stack = &context;
 	obstacle = open_entry(followed, CATALOG_CAN_MANAGE);
 	if (obstacle != NULL)
+	{
 		ereport(NOTICE,
 				errmsg("dropping table \"%s\" does not drop its lake table", followed->name),
 				errdetail_internal("%s", obstacle));
+		leave_behind(followed);
+	}
 	else if (is_transactional(followed) || followed->options.location != NULL)
 		drop_transactional(followed);
 	else
@@ -430,6 +450,21 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 		check_external(followed, trigger, "rename");
 	rename_lake_table(followed->catalog, &followed->server_options, from, to);
 	pending_rename(&followed->server_options, &followed->options, &to);
+}
+
+/* Like rename_entry(), but notices if SET SCHEMA does not move the lake table. */
+static void
+move_entry(Followed *followed, const EventTriggerData *trigger)
+{
+	TableIdent	before = options_ident(&followed->options);
+
+	rename_entry(followed, trigger);
+	if (!IsA(trigger->parsetree, AlterObjectSchemaStmt) || !is_lake_foreign_table(followed->relid))
+		return;
+	CommandCounterIncrement();
+	options_parse_identity(GetForeignTable(followed->relid)->options, &followed->options);
+	if (seen_idents_equal(before, options_ident(&followed->options)))
+		leave_behind(followed);
 }
 
 /* ---- the event triggers ---- */
@@ -505,6 +540,8 @@ tables_dropped(const EventTriggerData *trigger)
 	foreach_ptr(Followed, followed, extension_is_supported() ? tables : NIL)
 	{
 		followed->options.relid = followed->relid;
+		if (keeps_all && !session_restores_dump())
+			leave_behind(followed);
 		if (!followed->can_undrop && managed_is_bound(&followed->options))
 			past_definitions_forget(followed->options.table_uuid);
 		managed_record(followed->relid, NULL);
@@ -548,7 +585,7 @@ follow_command(void *arg)
 	if (strcmp(trigger->event, "sql_drop") == 0)
 		tables_dropped(trigger);
 	else
-		follow(find_renamed(trigger->parsetree), trigger, rename_entry);
+		follow(find_renamed(trigger->parsetree), trigger, move_entry);
 }
 
 Datum

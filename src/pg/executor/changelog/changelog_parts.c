@@ -16,6 +16,7 @@
 #include "pg/executor/changelog/changelog_parts.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/changelog_part.h"
+#include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
@@ -114,8 +115,10 @@ find_column(const LakeRelation *relation, const char *name)
 	{
 		const LakeColumn *column = &relation->columns[i];
 
-		if (column->field != NULL && strcmp(column->name, name) == 0)
-			return column;
+		if ((column->field == NULL && column->missing == NULL) || strcmp(column->name, name) != 0)
+			continue;
+		binding_require_column(column);
+		return column;
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_COLUMN),

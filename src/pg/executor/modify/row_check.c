@@ -91,6 +91,26 @@ row_check_target(EState *estate, ResultRelInfo *result, const LakeRelation *rela
 	return target;
 }
 
+/* A value that the statement or a trigger has supplied stays, and the row writer rejects it. */
+void
+row_discard_lost_defaults(ModifyTableState *state, ResultRelInfo *result,
+						  const LakeRelation *relation, TupleTableSlot *slot)
+{
+	const Bitmapset *named;
+
+	if (state->operation != CMD_INSERT ||
+		(result->ri_TrigDesc != NULL && result->ri_TrigDesc->trig_insert_before_row))
+		return;
+	named = ExecGetInsertedCols(result, state->ps.state);
+	slot_getallattrs(slot);
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		if (relation->columns[i].missing != NULL &&
+			!bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, named))
+			slot->tts_isnull[i] = true;
+	}
+}
+
 void
 row_check_insert(ModifyTableState *state, ResultRelInfo *result,
 				 TupleTableSlot *slot, TupleTableSlot *plan_slot)

@@ -36,4 +36,8 @@ extern void row_check_insert(ModifyTableState *state,
 extern void row_check_update(EState *estate, ResultRelInfo *result,
 							 TupleTableSlot *slot);
 
+/* Sets the columns that another engine has dropped to NULL, if a new row has only their defaults. */
+extern void row_discard_lost_defaults(ModifyTableState *state, ResultRelInfo *result,
+									  const LakeRelation *relation, TupleTableSlot *slot);
+
 #endif							/* LAKE_ROW_CHECK_H */

@@ -47,6 +47,7 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/volatility.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/domain_trust.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
@@ -729,11 +730,16 @@ shows_old_value(const Upsert *upsert, AttrNumber attnum)
 static void
 add_column(Upsert *upsert, const LakeColumn *column)
 {
-	upsert->fields[upsert->field_count] = column->field;
-	upsert->attnums[upsert->field_count] = column->attnum;
-	upsert->converters[upsert->field_count++] = !upsert->needs_rows ? NULL :
+	ColumnConverter *converter = !upsert->needs_rows ? NULL :
 		column_converter_create(CurrentMemoryContext, column->field->type, column->type_oid,
 								column->typmod, column->name);
+
+	if (converter != NULL && relation_has_unchecked_domains(upsert->key->relation) &&
+		shows_old_value(upsert, column->attnum))
+		column_converter_check_all(converter);
+	upsert->fields[upsert->field_count] = column->field;
+	upsert->attnums[upsert->field_count] = column->attnum;
+	upsert->converters[upsert->field_count++] = converter;
 }
 
 static void

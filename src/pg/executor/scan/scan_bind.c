@@ -38,6 +38,7 @@
 #include "pg/executor/scan/scan_translate.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/domain_trust.h"
 #include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
@@ -266,8 +267,7 @@ converter(LakeScan *scan, const LakeColumn *column, bool is_unused)
 			primary_key_is_enforced(relation) && primary_key_has_column(relation, column))
 			text_form_require_canonical(*entry);
 
-		/* Reading a table that PostgreSQL defines runs no user-defined code. */
-		if (!validates && !is_unused && !relation->options->shares_schema && !relation->is_replica)
+		if (!validates && !is_unused && relation_has_unchecked_domains(relation))
 			column_converter_check_all(*entry);
 	}
 	if (validates)

@@ -17,6 +17,8 @@
 #include "pg/executor/scan/scan_document.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/pushdown/quals/member_path.h"
+#include "pg/relation/column_binding.h"
+#include "pg/relation/domain_trust.h"
 #include "pg/util/compat.h"
 
 bool
@@ -81,6 +83,7 @@ bind_member(LakeScan *scan, const PushScope *scope, Node *expr, ScanColumn *colu
 	pull_varattnos(expr, varno, &attnums);
 	source = &relation->columns[bms_singleton_member(attnums) +
 								FirstLowInvalidHeapAttributeNumber - 1];
+	binding_require_column(source);
 	if (source->field == NULL)
 		return false;
 	column->source = source;
@@ -116,6 +119,8 @@ scan_member_bind(LakeScan *scan, const PushScope *scope)
 		if (IsA(entry->expr, Var) || IsA(entry->expr, Const) ||
 			!bind_member(scan, scope, (Node *) entry->expr, &column))
 			continue;
+		if (relation_has_unchecked_domains(scan->version.relation))
+			column_converter_check_all(column.converter);
 		column.values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column.nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
 		scan->binding.columns[scan->binding.column_count++] = column;

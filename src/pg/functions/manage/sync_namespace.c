@@ -10,10 +10,12 @@
  * 1. A foreign table is dropped only if its name means another table, or if the listing lacks its
  *    lake table and the catalog also answers a lookup with "no such table".  Listings can omit
  *    tables that are denied or new, and some catalogs list tables that they do not find.
+ *    It also stays while an unknown table cannot be loaded, since that may be its own.
  * 2. Each table is handled in a subtransaction, and its error becomes a row of the result.
  *    Only an outage, bad credentials and the errors of the session end the call.
  * 3. A table that needs no change gets only AccessShareLock, and only while it is compared.
- *    All tables are compared before any is locked for a change.
+ *    Updating its record takes ShareUpdateExclusiveLock.  All tables are compared before any is
+ *    locked for a change.
  */
 #include "postgres.h"
 
@@ -204,14 +206,17 @@ compare_columns(SyncAttempt *attempt)
 	SyncEntry  *entry = mapping->entry;
 	List	   *skipped = NIL;
 	const char *uuid;
-	bool		needs_change = sync_columns_needed(mapping->relid, &skipped, &uuid);
+	SyncNeed	need = sync_columns_needed(mapping->relid, &skipped, &uuid);
 
 	if (entry != NULL && entry->uuid == NULL && uuid != NULL)
 		entry->uuid = MemoryContextStrdup(GetMemoryChunkContext(entry), uuid);
 	if (entry != NULL && ((entry->uuid == NULL && attempt->is_quiet) ||
 						  !sync_plan_is_unmoved(mapping)))
 		return;
-	mapping->fate = needs_change ? FATE_ALTER : FATE_SETTLED;
+	if (need == SYNC_NOTHING)
+		mapping->fate = FATE_SETTLED;
+	else
+		mapping->fate = need == SYNC_RECORD ? FATE_RECORD : FATE_ALTER;
 	report_columns(attempt, mapping->name, skipped);
 }
 
@@ -300,6 +305,13 @@ static void
 drop_mapping(SyncAttempt *attempt)
 {
 	const SyncMapping *mapping = attempt->subject;
+	const SyncEntry *unloaded = sync_plan_find_unloaded(mapping->sync);
+
+	if (mapping->uuid != NULL && unloaded != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("its lake table may have been renamed to \"%s\", which cannot be loaded; if not, use DROP FOREIGN TABLE",
+					   unloaded->target->local_name));
 
 	/* Dropping it would lock its parent, and redirect its range of rows. */
 	if (has_superclass(mapping->relid))
@@ -326,6 +338,14 @@ alter_mapping(SyncAttempt *attempt)
 		record_departure(mapping);
 	attempt->is_altering = true;
 	report_columns(attempt, mapping->name, sync_columns(mapping->relid));
+}
+
+static void
+record_columns(SyncAttempt *attempt)
+{
+	const SyncMapping *mapping = attempt->subject;
+
+	report_columns(attempt, mapping->name, sync_record_columns(mapping->relid));
 }
 
 /* ---- following renames ---- */
@@ -441,10 +461,15 @@ move_mapping(SyncMapping *first)
 	}
 }
 
-/* Drops come first, since they may free a name. */
+/* Records come first, since they block nobody.  Drops are next, since they may free a name. */
 static void
 change_mappings(const NamespaceSync *sync)
 {
+	foreach_ptr(SyncMapping, mapping, sync->mappings)
+	{
+		if (mapping->fate == FATE_RECORD && attempt_mapping(mapping, record_columns, mapping))
+			mapping->fate = FATE_SETTLED;
+	}
 	foreach_ptr(SyncMapping, mapping, sync->mappings)
 	{
 		if (mapping->fate == FATE_DROP && attempt_mapping(mapping, drop_mapping, mapping))

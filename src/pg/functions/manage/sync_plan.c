@@ -251,6 +251,18 @@ sync_plan_decide(NamespaceSync *sync)
 
 /* ---- tables without a foreign table ---- */
 
+const SyncEntry *
+sync_plan_find_unloaded(const NamespaceSync *sync)
+{
+	foreach_ptr(const SyncEntry, entry, sync->entries)
+	{
+		if (entry->uuid == NULL && entry->error != NULL && entry->mappings == NIL &&
+			seen_tables_at(entry->place) == NIL)
+			return entry;
+	}
+	return NULL;
+}
+
 bool
 sync_plan_is_independent(const SyncEntry *entry)
 {

@@ -19,6 +19,7 @@ typedef enum MappingFate
 {
 	FATE_UNDECIDED,
 	FATE_SETTLED,				/* nothing, or nothing more */
+	FATE_RECORD,				/* only update the record of its columns */
 	FATE_ALTER,					/* follow the columns of its lake table */
 	FATE_REBIND,				/* likewise, but that is a replacement */
 	FATE_MOVE,					/* its lake table has another name */
@@ -96,6 +97,9 @@ extern bool sync_plan_is_independent(const SyncEntry *entry);
 
 /* Once the entries have their UUIDs, sets the undecided fates, is_mapped and the doubt. */
 extern void sync_plan_decide(NamespaceSync *sync);
+
+/* Returns an unknown table that could not be loaded, and so may be any renamed one, or NULL. */
+extern const SyncEntry *sync_plan_find_unloaded(const NamespaceSync *sync);
 
 /* Call this only when no foreign table names the entry any more, except for fixed versions. */
 extern EntryPlan sync_plan_entry(const SyncEntry *entry);

@@ -49,6 +49,7 @@ typedef struct SchemaSync
 	bool		is_requested;	/* has lake.sync_table() named the table? */
 	bool		defines_table;	/* is it managed, and shares its schema? */
 	bool		needs_change;
+	const SeenColumns *new_record;	/* set by a trial if the stored one differs */
 	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
 	const char *uuid;			/* of the lake table, or "" */
@@ -383,10 +384,10 @@ record_fields(SchemaSync *sync)
 	if (format_is_text(scope->table->format))
 		return;
 	seen = seen_columns_advance(sync->seen, scope->table, scope->declared, sync->bound);
-	if (sync->is_trial)
-		sync->needs_change |= !seen_columns_is_stored(sync->relid, seen);
-	else
+	if (!sync->is_trial)
 		seen_columns_store(sync->relid, seen);
+	else if (!seen_columns_is_stored(sync->relid, seen))
+		sync->new_record = seen;
 }
 
 void
@@ -469,7 +470,7 @@ run_trial(void *sync)
 }
 
 /* The rollback releases the lock, so that waiting for a stronger one cannot deadlock. */
-bool
+SyncNeed
 sync_columns_needed(Oid relid, List **skipped, const char **uuid)
 {
 	SchemaSync	sync = {.relid = relid, .is_trial = true};
@@ -479,8 +480,26 @@ sync_columns_needed(Oid relid, List **skipped, const char **uuid)
 	if (error != NULL)
 		ReThrowError(error);
 	*uuid = sync.uuid;
-	*skipped = sync.needs_change ? NIL : sync.actions;
-	return sync.needs_change;
+	if (sync.needs_change)
+		return SYNC_ALTER;
+	if (sync.new_record != NULL)
+		return SYNC_RECORD;
+	*skipped = sync.actions;
+	return SYNC_NOTHING;
+}
+
+List *
+sync_record_columns(Oid relid)
+{
+	SchemaSync	sync = {.relid = relid, .is_trial = true};
+
+	sync_lock_table(relid, ShareUpdateExclusiveLock);
+	run_trial(&sync);
+	lock_check_snapshot(relid);
+	if (sync.needs_change || sync.new_record == NULL)
+		return NIL;
+	seen_columns_store(relid, sync.new_record);
+	return sync.actions;
 }
 
 static List *

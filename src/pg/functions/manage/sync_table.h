@@ -19,6 +19,14 @@ typedef struct ColumnAction
 	const char *detail;			/* may be NULL */
 } ColumnAction;
 
+/* What sync_columns() would change */
+typedef enum SyncNeed
+{
+	SYNC_NOTHING,
+	SYNC_RECORD,				/* only the record of the columns */
+	SYNC_ALTER
+} SyncNeed;
+
 /* Locks a relation.  Raises an error unless it is a lake table that the user owns. */
 extern void sync_lock_table(Oid relid, LOCKMODE mode);
 
@@ -26,11 +34,17 @@ extern void sync_lock_table(Oid relid, LOCKMODE mode);
 extern List *sync_columns(Oid relid);
 
 /*
- * Would sync_columns() change the table?  If not, sets *skipped to
- * what it would return.  Sets *uuid to that of the lake table, to "" if it has none, or to NULL
+ * Finds out what sync_columns() would change.  If nothing, sets *skipped to what it would return.
+ * Sets *uuid to that of the lake table, to "" if it has none, or to NULL
  * for a mirror.  This takes only AccessShareLock, and releases it.
  */
-extern bool sync_columns_needed(Oid relid, List **skipped, const char **uuid);
+extern SyncNeed sync_columns_needed(Oid relid, List **skipped, const char **uuid);
+
+/*
+ * Like sync_columns(), but does nothing unless only the record needs a change.  Its lock blocks no
+ * reader or writer.
+ */
+extern List *sync_record_columns(Oid relid);
 
 /*
  * Like sync_columns(), but also retypes the columns with types of the user's

@@ -9,7 +9,8 @@
  *
  * That holds only while its rows are those that were dropped on purpose with the source.  A mirror
  * that had cold rows never gets the option "leftover", and a later write shows in the lake table's
- * history.  Such a table has the only copy of some rows, and PostgreSQL refuses the command.
+ * history, on any branch, or in the transaction's log.  Such a table has the only copy of some
+ * rows, and PostgreSQL refuses the command.
  */
 #include "postgres.h"
 
