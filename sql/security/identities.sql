@@ -507,7 +507,7 @@ SELECT attack(format($$CREATE TABLE hashed (k int) PARTITION BY HASH ((k + trap(
   CREATE FOREIGN TABLE scanner (k scanned) SERVER shared OPTIONS (namespace 'n', "table" 'heir')$$, condition),
   'SELECT sum(k) FROM scanner')
 FROM unnest(ARRAY['abs(VALUE) IN (2, 3)', 'trap(VALUE) = 0', 'VALUE::checked = 0',
-  $$query_to_xml('SELECT trap(1)', true, true, '') IS NULL$$,
+  $$query_to_xml('SELECT tenant.trap(1)', true, true, '') IS NULL$$,
   $$satisfies_hash_partition('hashed'::regclass, 2, 0, 1) IS NULL$$]) condition;
 
 -- Built-in functions can lead there through a negator, a cast or an input function, whoever owns the domain.
