@@ -3,25 +3,26 @@
 Servers: rest engines
 """
 
-import io
 import os
 
-import fastavro
 import pyarrow
+from pyiceberg.avro.file import AvroFile
 from pyiceberg.catalog import load_catalog
 
 import harness
-import s3_client
 from erasure import EMAIL, guide
 
 
 class Erasure(harness.LakeTest):
     catalog = "rest"
 
-    def manifests_with_customer(self):
-        keys = [key for key in self.objects() if key.endswith(".avro")]
-        return [key for key in keys
-                if EMAIL in str(list(fastavro.reader(io.BytesIO(s3_client.request("GET", key)))))]
+    def manifests_with_customer(self, io):
+        found = []
+        for key in self.objects():
+            if key.endswith(".avro"):
+                with AvroFile(io.new_input(f"s3://{os.environ['S3_BUCKET']}/{key}")) as records:
+                    found += [key for record in records if EMAIL in repr(record)]
+        return found
 
     def test_bounds_of_a_removed_file(self):
         self.create_table("customers", "id bigint, email text")
@@ -30,12 +31,12 @@ class Erasure(harness.LakeTest):
         table = load_catalog(self.name, uri=os.environ["REST_URI"], **storage).load_table((self.name, "customers"))
         table.append(pyarrow.table({"id": [1, 2], "email": [EMAIL, "bob@keep.me"]}))
         table.delete("id = 1")
-        self.assertGreater(len(self.manifests_with_customer()), 1)
+        self.assertGreater(len(self.manifests_with_customer(table.io)), 1)
 
         release, replace, delete, reset = guide()
         for sql in release[2:] + replace + delete + reset:
             self.db.run(sql.replace("'lake'", f"'{self.name}'"))
-        self.assertEqual(self.manifests_with_customer(), [])
+        self.assertEqual(self.manifests_with_customer(table.io), [])
         self.assertEqual(self.db.run("TABLE customers"), [(2, "bob@keep.me")])
 
 
