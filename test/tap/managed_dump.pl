@@ -155,7 +155,7 @@ like(error_of("SET ROLE app; SET app.command = \$\$$forge\$\$; REFRESH MATERIALI
 is( $node->safe_psql('db', q{
 		SELECT unnest(evttags) FROM pg_event_trigger WHERE evtevent = 'ddl_command_end'
 			AND evtname <> '!lakefdw_mirror_subscription'  -- reads only the statement
-		EXCEPT SELECT unnest(evttags) FROM pg_event_trigger WHERE evtname = 'lakefdw_collect_commands'}),
+		EXCEPT SELECT unnest(evttags) FROM pg_event_trigger WHERE evtfoid = 'lake_private.lakefdw_collect_commands'::regproc}),
 	'', '... from any of our event triggers');
 like(error_of("SET ROLE app; SET check_function_bodies = off; SET row_security = off; $forge"),
 	$refused, 'posing as a restore does not help');

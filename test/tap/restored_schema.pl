@@ -162,6 +162,8 @@ is( sql('test', q{TRUNCATE daily; INSERT INTO daily VALUES ('2026-03-01', 1), ('
 like(error_of('test', q{SELECT lake.overwrite_partitions('plain', 'VALUES (2)')}),
 	qr/55000: .*not partitioned.*lake.overwrite\(\)/s, '... and is refused without partitions');
 is(sql('test', q{SELECT rows_added FROM lake.overwrite('plain', 'VALUES (2)', 'true'); TABLE plain}), "1\n2", '... as the hint says');
+is(sql('test', q{SELECT count(*) FROM lake.sync_table('daily'); SELECT sum(id) FROM daily}),
+	"0\n5", 'a restored table has nothing to synchronize');
 
 sql('shop', q{ALTER TABLE daily OPTIONS (DROP table_settings); CALL lake.maintain('daily')});
 is(sql('shop', "$options 'daily'::regclass"), 1, 'maintenance records missing settings');
@@ -233,6 +235,21 @@ is( sql('repointed', sprintf($map_clicks, 'files', "$temp/elsewhere/clicks") . '
 like(error_of('repointed', 'TRUNCATE visits'), $copy, 'pointing the server back restores the protection');
 is(sql('repointed', 'SELECT FROM lake.claim_catalog(); INSERT INTO visits VALUES (3); SELECT sum(id) FROM visits') =~ s/^\n//r,
 	6, 'the claim ends it');
+
+# ---- allowed locations that include both warehouses
+
+sql('postgres', 'CREATE DATABASE wide');
+sql('wide', "CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
+	OPTIONS (warehouse '$temp/wide', allowed_locations '$temp');
+	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
+	OPTIONS (catalog 'file', warehouse '$temp/shared', allowed_locations '$temp');
+	CREATE FOREIGN TABLE visits () SERVER files");
+copy_schema('wide', 'wide_test');
+like(error_of('wide_test', qq{SELECT lake.register_table('lake', 'public.original', '$location');
+		CREATE FOREIGN TABLE original () SERVER lake; INSERT INTO original VALUES (1)}),
+	$copy, 'a table in an allowed location is read-only');
+is(error_of('wide_test', "ALTER SERVER files OPTIONS (SET warehouse '$temp/test', ADD path_map '$temp/shared=$temp/test');
+		INSERT INTO visits VALUES (4)"), '', '... unless that is the new warehouse');
 
 # ---- a role that poses as a restore
 

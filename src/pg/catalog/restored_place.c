@@ -316,9 +316,9 @@ restored_place_forget_all(void)
 typedef struct TableSite
 {
 	List	   *paths;			/* of the table's directory and current metadata */
+	List	   *stray_paths;	/* those of them for which PLACE_ALLOWED counts */
 	const char *service;		/* NULL unless its catalog is a REST one */
 	const char *uuid;			/* NULL unless its catalog is remote */
-	bool		heeds_allowed;	/* does PLACE_ALLOWED count? */
 } TableSite;
 
 /*
@@ -327,7 +327,7 @@ typedef struct TableSite
  * not redirect the commit.
  *
  * allowed_locations can be wide enough to include a test warehouse, or the copy that a restored
- * table has been pointed to.  So it counts only if nothing else tells where the original is.
+ * table has been pointed to.  So it does not count for the paths in those.
  */
 static TableSite
 site_of(const LakeServerOptions *server, const LakeTableOptions *options, const LakeTable *table,
@@ -337,10 +337,12 @@ site_of(const LakeServerOptions *server, const LakeTableOptions *options, const 
 	ObjectStore *store = lake_store_create(server, options);
 	const char *const locations[] = {table->location, table->metadata_location, options->location};
 	bool		is_remote = has_remote_catalog(server, options);
+	bool		is_repointable = options->location != NULL && is_restored;
+	const char *warehouse = is_remote || server->warehouse == NULL ? NULL :
+		lake_store_canonical(store, arena, server->warehouse);
 	TableSite	site = {
 		.service = is_remote ? service_of(server) : NULL,
-		.uuid = is_remote ? table->uuid : NULL,
-		.heeds_allowed = is_remote || (options->location != NULL && !is_restored)
+		.uuid = is_remote ? table->uuid : NULL
 	};
 
 	for (size_t i = 0; i < lengthof(locations); i++)
@@ -350,6 +352,11 @@ site_of(const LakeServerOptions *server, const LakeTableOptions *options, const 
 		site.paths = lappend(site.paths, lake_store_canonical(store, arena, locations[i]));
 		if (is_remote)
 			site.paths = lappend(site.paths, location_normalize(arena, locations[i]));
+	}
+	foreach_ptr(char, path, is_repointable ? NIL : site.paths)
+	{
+		if (warehouse == NULL || !path_is_below(path, warehouse))
+			site.stray_paths = lappend(site.stray_paths, path);
 	}
 	return site;
 }
@@ -377,7 +384,7 @@ is_in_place(const TableSite *site, const char *place)
 {
 	return strcmp(place, UNKNOWN_PLACE) == 0 ||
 		is_below(place, PLACE_DIRECTORY, site->paths) ||
-		(site->heeds_allowed && is_below(place, PLACE_ALLOWED, site->paths)) ||
+		is_below(place, PLACE_ALLOWED, site->stray_paths) ||
 		is_named(place, PLACE_SERVICE, site->service) || is_named(place, PLACE_UUID, site->uuid);
 }
 

@@ -433,7 +433,10 @@ open_table(SchemaSync *sync)
 	sync->scope = &change->after.scope;
 	sync->columns = change->after.columns;
 	sync->column_count = change->column_count;
-	sync->is_replaced = sync->scope->ids == FIELD_IDS_STALE && sync->scope->table->uuid != NULL;
+
+	/* A managed table that opens with another UUID is from a schema-only dump, and keeps its own. */
+	sync->is_replaced = sync->scope->ids == FIELD_IDS_STALE && sync->scope->table->uuid != NULL &&
+		!change->after.parsed.is_managed;
 	sync->uuid = pstrdup(sync->scope->table->uuid == NULL ? "" : sync->scope->table->uuid);
 	load_schemas(sync);
 }
