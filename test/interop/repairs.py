@@ -218,7 +218,58 @@ class History:
             self.expect(version, version, values(commit.rows))
 
 
+def attempt(call, table):
+    """Returns the rows after a call, or None if it is refused, and rolls back."""
+    query("BEGIN")
+    try:
+        query("SELECT " + call)
+        return query(f"SELECT id, v FROM {table} ORDER BY id, v")
+    except psycopg2.errors.ObjectNotInPrerequisiteState:
+        return None
+    finally:
+        query("ROLLBACK")
+
+
+def check_reload(writer, name, change, expected):
+    """Rolls back the deletion of item 3, and picks a later change.  expected is None if that has item 3."""
+    query(f"CREATE FOREIGN TABLE {name} () SERVER lake OPTIONS ({writer.create(NAMESPACE, name)})")
+    heads = []
+    for step in Change("append", [], {1: 0, 2: 0, 3: 0}), Change("delete", [3], {}), change:
+        writer.commit([step])
+        heads += query("SELECT snapshot_id FROM lake.refs(%s) WHERE name = 'main'", name)[0]
+    query("SELECT lake.rollback_to_snapshot(%s, %s)", name, heads[0])
+    found = attempt(f"lake.cherrypick_snapshot('{name}', {heads[2]})", name)
+    check(f"{name}: picking {change}", found == expected, found)
+    if expected is None:
+        found = attempt(f"lake.cherrypick_snapshot('{name}', {heads[2]}, force => true)", name)
+        check(f"{name}: force keeps both versions", {(3, 0), (3, 1)} <= set(found), found)
+
+
+def check_first_load(writer, name):
+    """The table was empty at the start of a schema's repair, which its short metadata log does not show."""
+    query(f"CREATE SCHEMA {name}")
+    query(f"CREATE FOREIGN TABLE {name}.t () SERVER lake OPTIONS ({writer.create(NAMESPACE, name)})")
+    query("SELECT lake.set_properties(%s, %s)", f"{name}.t", '{"write.metadata.previous-versions-max": "1"}')
+    writer.table.refresh()
+    call = f"lake.revert_schema('{name}', '{query('SELECT clock_timestamp() FROM pg_sleep(0.01)')[0][0]}')"
+    for key in range(3):
+        writer.commit([Change("append", [], {key: 0})])
+    check(f"{name}: the first load is not kept", attempt(call, f"{name}.t") is None)
+    query(f"TRUNCATE {name}.t")
+    check(f"{name}: the repair works after TRUNCATE", attempt(call, f"{name}.t") == [])
+
+
+def check_cases(prefix, writer):
+    check_reload(writer, f"{prefix}_whole", Change("overwrite", [1, 2], {1: 1, 3: 1}), None)
+    check_reload(writer, f"{prefix}_filtered", Change("replace", [3], {3: 1}), None)
+    check_reload(writer, f"{prefix}_upsert", Change("upsert", [], {3: 1}), None)
+    check_reload(writer, f"{prefix}_other", Change("upsert", [], {2: 1, 4: 0}), [(1, 0), (2, 1), (3, 0), (4, 0)])
+    if isinstance(writer, repair_writers.PyIceberg):
+        check_first_load(writer, f"{prefix}_first")
+
+
 def run(engine, writer):
+    check_cases(engine.replace("-", "_"), writer)
     counts = collections.Counter()
     for number in range(-(-REPAIRS // REPAIRS_PER_TABLE)):
         history = History(writer, f"{engine.replace('-', '_')}_{number}", random.Random(f"{SEED} {engine} {number}"))

@@ -633,8 +633,8 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 }
 
 /*
- * Returns the copies of an overwrite with a predicate.  For that, delta-rs counts only the new rows,
- * so the others in the added files are copies.
+ * Returns the copies of an overwrite with a predicate.  For that, delta-rs counts only the new
+ * rows, so the others in the added files are copies.
  */
 static int64_t
 count_uncounted_rows(const CommitSummary *commit, const ChangePlan *plan)

@@ -493,6 +493,7 @@ has_effect(const CommitOptions *options, const DeltaTable *head)
 			options->history->snapshot_id != head->snapshot.id;
 	return changes != NULL &&
 		(changes->added_count > 0 || changes->removed_count > 0 ||
+		 changes->intent.reverted.count > 0 ||
 		 (changes->removes_all && head->file_count > 0));
 }
 

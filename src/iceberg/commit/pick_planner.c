@@ -323,7 +323,8 @@ check_rolled_back(PickPlanner *planner)
 									  planner->ahead))
 		return;
 	planner->plan->obstacle = "The merge would bring back commits that \"main\" has rolled back.";
-	planner->plan->hint = "Pass force => true if they are to return, or cherry-pick the later commits.";
+	planner->plan->hint =
+		"Pass force => true if they are to return, or cherry-pick the later commits.";
 }
 
 /* ---- checking them ---- */

@@ -11,8 +11,8 @@
  * - If PyIceberg writes the metadata itself, as with its SQL, Glue and Hive catalogs, it logs every
  * snapshot.  But it gives each version in "metadata-log" the exact time of its last snapshot.
  *
- * - Other versions have the time of the catalog's clock, which proves nothing.  So for a branch, and
- * for a time that "metadata-log" no longer covers, we look into the earlier metadata files.
+ * - Other versions have the time of the catalog's clock, which proves nothing.  So for a branch,
+ * and for a time that "metadata-log" no longer covers, we look into the earlier metadata files.
  *
  * If those are gone too, only the operations can suggest that snapshots belong together.
  */
@@ -380,8 +380,8 @@ precedes_version(const BondEvidence *evidence, const SnapshotInfo *info)
 }
 
 /*
- * Judges by the metadata log, for snapshots about which the snapshot log says nothing.  is_pyiceberg
- * means that it would have, unless PyIceberg has written the metadata.
+ * Judges by the metadata log, for snapshots about which the snapshot log says nothing.
+ * is_pyiceberg means that it would have, unless PyIceberg has written the metadata.
  */
 static SnapshotBond
 weigh_versions(BondEvidence *evidence, const SnapshotInfo *parent, const SnapshotInfo *child,

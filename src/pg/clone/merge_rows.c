@@ -16,6 +16,7 @@
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
 #include "pg/history/merge/fill_values.h"
+#include "pg/history/merge/repeated_items.h"
 #include "pg/history/merge/three_way.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_log.h"
@@ -438,6 +439,9 @@ check_conflicts(const RowMerge *merge, const ThreeWayMerge *rows)
 
 	if (rows->lost_field != NULL)
 		merge_refuse(merge->clone, pick_check_lost_field(rows), HINT_LOST_FIELD);
+	if (!merge->is_forced && rows->change->merged.inserts && rows->change->merged.deletes &&
+		row_change_unseen_field(rows->change) != NULL)
+		merge_refuse(merge->clone, pick_describe_changed_keys(rows->change), HINT_CHANGED_KEYS);
 	if (advice != NULL)
 		merge_refuse(merge->clone,
 					 psprintf(INT64_FORMAT " %s with table \"%s\".", rows->conflicts.count,
@@ -453,7 +457,8 @@ check_conflicts(const RowMerge *merge, const ThreeWayMerge *rows)
  *
  * Their conditions are recorded in the clone's commits.  A condition that has expired, or whose
  * field ids may mean other columns, can match any row.  But if the clone's changes only add rows,
- * we assume that it has run plain INSERTs, which have no condition.
+ * it has probably run plain INSERTs, which have no condition.  We then look for repeated items, as
+ * we do for the commits of other engines.
  */
 static bool
 violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
@@ -463,10 +468,12 @@ violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
 	LAKE_ARRAY(const char *) reads = {.arena = lake_current_arena()};
 	bool		is_unknown = !lineage.is_complete &&
 		(rows->change->removals->count > 0 || rows->conflicts.count > 0 || rows->present > 0);
+	UnknownReads unrecorded = lineage.is_complete ? UNKNOWN_READS_NONE : UNKNOWN_READS_INSERT;
 	const Predicate *filter;
 
 	foreach_ptr(const SnapshotInfo, info, lineage.commits)
 	{
+		unrecorded = Max(unrecorded, repeated_items_classify(info));
 		if (snapshot_summary_value(info, SUMMARY_READS) != NULL)
 			lake_array_append(&reads, snapshot_summary_value(info, SUMMARY_READS));
 		is_unknown |= snapshot_summary_value(info, "replace-partitions") != NULL ||
@@ -476,7 +483,8 @@ violates_reads(const RowMerge *merge, const ThreeWayMerge *rows)
 		is_unknown |= incoming->counterparts[i].id != incoming->target_schema->fields[i].id;
 	if (is_unknown)
 		lake_array_append(&reads, RECORDED_ANY_FILTER);
-	return three_way_violates_reads(rows, reads.items, reads.count, &filter);
+	return three_way_violates_reads(rows, reads.items, reads.count, &filter) ||
+		repeated_items_exist(rows, unrecorded);
 }
 
 /* ---- changing the source ---- */

@@ -22,13 +22,13 @@
 #include "base/text.h"
 #include "data/conflict/transaction_record.h"
 #include "pg/cleanup/dropped_tables.h"
-#include "pg/cleanup/holds.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_ids.h"
+#include "pg/history/new_tables.h"
 #include "pg/history/revert/revert.h"
 #include "pg/history/revert/revert_cascade.h"
 #include "pg/history/rollback/rollback.h"
@@ -297,65 +297,6 @@ find_start(void *arg)
 }
 
 /*
- * Was a table created after a time?  A clone has a record of its creation.  Any other table must
- * have no snapshot, or still have its very first one, from after that time.  Otherwise, its earlier
- * history may just have expired.
- */
-static bool
-is_created_since(const UndoneTable *table, TimestampTz since)
-{
-	LakeArena  *arena = lake_current_arena();
-	const LakeTable *lake = table->relation->table;
-	const Hold *hold = lake->uuid == NULL ? NULL : hold_of(lake);
-	const HistoryView *view = relation_history(table->relation, WHOLE_HISTORY);
-	const SnapshotInfo *first = snapshot_iterator_next(view_snapshots(arena, view), arena);
-
-	if (hold != NULL)
-		return hold->created_at > since;
-	return first == NULL ||
-		(first->sequence_number <= 1 && first->timestamp_ms > table->start.time_us / 1000 &&
-		 table_was_empty_before(arena, lake, table->relation->store, first));
-}
-
-/* Might the selected role, if there is one, have committed to a table? */
-static bool
-may_have_commits(const SchemaUndo *undo, const UndoneTable *table)
-{
-	LakeArena  *arena = lake_current_arena();
-	SnapshotIterator *iterator;
-	const SnapshotInfo *info;
-
-	if (undo->selection.role == NULL)
-		return true;
-	iterator = view_snapshots(arena, relation_history(table->relation, WHOLE_HISTORY));
-	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
-	{
-		if (strings_equal(snapshot_author(info), undo->selection.role))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Refuses to omit a new partition that has rows, since its parent would keep them.  We cannot empty
- * it instead, because they may have been moved there, as by lake.archive_partition().
- */
-static void
-check_new_partition(const SchemaUndo *undo, const UndoneTable *table)
-{
-	const LakeSnapshot *snapshot = table->relation->snapshot;
-
-	if (get_rel_relispartition(table->outcome.relid) && snapshot != NULL &&
-		snapshot->total_records != 0 && may_have_commits(undo, table))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot undo the changes of partition \"%s\", whose history begins after that time",
-					   table->relation->name),
-				errdetail("Its rows may be new, or may have been moved from another partition."),
-				errhint("To remove them, TRUNCATE the partition first. To keep them, detach it for the call."));
-}
-
-/*
  * Finds out whether a table has anything to undo.  If it has no version at the start, it is omitted
  * if it has been created since, and is an error otherwise.
  */
@@ -369,15 +310,9 @@ plan_table(SchemaUndo *undo, UndoneTable *table)
 		table->has_changes = undo->plan(undo, table);
 	else if (error->sqlerrcode != ERRCODE_UNDEFINED_OBJECT)
 		ReThrowError(error);
-	else if (is_created_since(table, undo->selection.since))
+	else if (new_table_begins_after(table->relation, undo->selection.since))
 	{
-		check_new_partition(undo, table);
-
-		/*
-		 * Warn if it has commits.  They may be among those that the user
-		 * wants undone, and another engine's table may merely have been
-		 * empty.
-		 */
+		new_table_check_omission(table->relation, undo->selection.since, undo->selection.role);
 		if (table->relation->snapshot != NULL)
 			ereport(WARNING,
 					errmsg("omitting table \"%s\", whose history begins after that time",

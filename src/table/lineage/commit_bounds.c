@@ -90,7 +90,8 @@ commit_spans_time(CommitFinder *finder, int64_t id, int64_t time_ms, CommitBound
 	if (bond == BOND_NONE)
 		return false;
 	*bounds = commit_bounds(finder, id, BOND_POSSIBLE);
-	if (bond == BOND_PROVEN && commit_bounds(finder, id, BOND_PROVEN).first->id == bounds->first->id)
+	if (bond == BOND_PROVEN &&
+		commit_bounds(finder, id, BOND_PROVEN).first->id == bounds->first->id)
 	{
 		*bounds = commit_bounds(finder, id, BOND_PROVEN);
 		return time_ms < bounds->last->timestamp_ms;

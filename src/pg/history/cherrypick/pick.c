@@ -26,6 +26,7 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/cherrypick/pick.h"
+#include "pg/history/cherrypick/picked_commits.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
 #include "pg/history/merge/fill_values.h"
@@ -51,6 +52,7 @@ typedef struct Picker
 	PickPlan	plan;
 	LAKE_ARRAY(LineageStep) runs;		/* the versions before and after each run */
 	const Bitmapset *unseen;	/* see RowChange */
+	UnknownReads unknown_reads;
 
 	/* Rows that a concurrent commit must not add; NULL for all */
 	const Predicate *condition;
@@ -273,6 +275,9 @@ begin_pick(const Pick *pick, const LakeRelation *target)
 
 		picker.write.schema = fill_values_apply(target, write->schema, oldest_id, pick->source_id);
 		begin_change(&picker, target->snapshot);
+		if (picker.key.count == 0)
+			picker.unknown_reads = picked_commits_unknown_reads(target, picker.runs.items,
+																picker.runs.count);
 	}
 	if (picker.write.schema != write->schema || strcmp(pick->into, "main") != 0 ||
 		(plan->has_base && lacks_computed_column(&picker)))
@@ -283,8 +288,9 @@ begin_pick(const Pick *pick, const LakeRelation *target)
 /*
  * Must the rows be compared with the base?  Always if they are copied, and never in a fast-forward.
  *
- * Files that only add rows can conflict only by key or row id.  If the base has expired, the check
- * of the key still rejects conflicts, but it can neither list nor resolve them.
+ * Files that only add rows can conflict only by key or row id, or if they come from another
+ * engine's upsert.  If the base has expired, the check of the key still rejects conflicts, but it
+ * can neither list nor resolve them.
  */
 static bool
 needs_comparison(const Picker *picker)
@@ -295,6 +301,8 @@ needs_comparison(const Picker *picker)
 		return plan->method == PICK_ROWS;
 	if (picker->key.count > 0)
 		return plan->has_base || picker->pick->action != RESOLVE_ERROR;
+	if (picker->unknown_reads != UNKNOWN_READS_NONE)
+		return true;
 
 	/* An earlier cherry-pick may have brought a later version of these rows. */
 	return plan->has_base && picker->write.row_lineage && plan->row_ids == ROW_IDS_REASSIGNED;
@@ -452,6 +460,25 @@ pick_check_lost_field(const ThreeWayMerge *merge)
 				 "lose their values in it.", name_from_lake(merge->lost_field->name));
 }
 
+char *
+pick_describe_changed_keys(const RowChange *change)
+{
+	return psprintf("The changes were made while column \"%s\" was dropped. They may have changed "
+					"the keys of rows, which would lose their values in it.",
+					name_from_lake(row_change_unseen_field(change)->name));
+}
+
+/* Raises an error if a row may have got another key while a column that it has was dropped. */
+static void
+check_changed_keys(const Picker *picker)
+{
+	if (!picker->pick->is_forced && picker->key.count > 0 && picker->change->merged.inserts &&
+		row_change_unseen_field(picker->change) != NULL &&
+		picked_commits_may_change_keys(picker->change, picker->runs.items, picker->runs.count))
+		throw_cannot_pick(picker->pick, pick_describe_changed_keys(picker->change),
+						  HINT_CHANGED_KEYS);
+}
+
 /* Raises an error if conflicts remain, or if updated rows would lose a column's values. */
 static void
 check_conflicts(const Pick *pick, const ThreeWayMerge *merge)
@@ -522,6 +549,13 @@ check_conditions(Picker *picker, const ThreeWayMerge *merge)
 								   "conflict.", name_from_lake(pick->into)),
 						  "Pass force => true to change only the rows that they changed, which can "
 						  "leave two versions of an item, or run the statements again.");
+	if (repeated_items_exist(merge, picker->unknown_reads))
+		throw_cannot_pick(pick,
+						  psprintf("The changes add rows that appear to be other versions of rows "
+								   "in branch \"%s\", and no primary key shows whether they are.",
+								   name_from_lake(pick->into)),
+						  "Declare a primary key and use on_conflict, or pass force => true to "
+						  "keep both rows.");
 }
 
 /* Has a snapshot returned any row that a commit changed to its earlier state? */
@@ -700,6 +734,7 @@ pick_apply(const Pick *pick)
 		ThreeWayMerge merge = compare_rows(&picker);
 
 		check_conflicts(pick, &merge);
+		check_changed_keys(&picker);
 		check_conditions(&picker, &merge);
 		check_repeated(&picker);
 		result.conflicts = merge.conflicts.count;

@@ -54,6 +54,13 @@ extern const char *pick_check_lost_field(const ThreeWayMerge *merge);
 #define HINT_LOST_FIELD \
 	"Declare a primary key of other columns, or run the statements that made the changes again."
 
+/* Returns a palloc'd DETAIL for changes that may have changed keys while a column was dropped. */
+extern char *pick_describe_changed_keys(const RowChange *change);
+
+#define HINT_CHANGED_KEYS \
+	"Pass force => true to give the rows with new keys that column's default, or run the " \
+	"statements that made the changes again."
+
 /*
  * Must the conditions of the incoming statements be validated, once the conflicts have been
  * resolved?  See three_way_violates_reads().

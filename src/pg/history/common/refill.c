@@ -1,24 +1,27 @@
 /*
  * Filling the newer columns of rows that return to main.
  *
- * ADD COLUMN writes a default or a generated value into the rows that exist at that time.  The files
- * of an earlier snapshot never get it, and would read as null after a rollback.  So a second commit
- * of the same transaction rewrites them, as if the column had been added after the rollback.
+ * ADD COLUMN writes a default or a generated value into the rows that exist at that time.  The
+ * files of an earlier snapshot never get it, and would read as null after a rollback.  So a second
+ * commit of the same transaction rewrites them, as if the column had been added after the rollback.
  */
 #include "postgres.h"
 
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+#include "base/sort.h"
 #include "pg/history/common/refill.h"
 #include "pg/history/merge/fill_values.h"
-#include "pg/history/merge/row_change.h"
+#include "pg/history/merge/key_merge.h"
+#include "pg/history/merge/row_groups.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_log.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
+#include "table/lineage/revert_path.h"
 
 /* Does the foreign table show a field as a generated column? */
 static bool
@@ -140,8 +143,76 @@ choose_rows(RowChange *change, const LakeSchema *schema, const Bitmapset *field_
 	}
 }
 
+/*
+ * Returns the oldest ancestor of "previous" that has all of some columns, or NULL.  It has the
+ * values that ADD COLUMN assigned, without any later change that the rollback is meant to undo.
+ */
+static const LakeSnapshot *
+find_first_values(const RowChange *change, const Bitmapset *columns, const LakeSnapshot *previous)
+{
+	const LakeRelation *relation = change->relation;
+	HistoryPeriod period = relation_period(relation, relation->snapshot->id, -1);
+	const RevertPath *path = revert_path_read(lake_current_arena(), relation->table,
+											  relation->store, previous->id, period);
+	int			first = LOWER_BOUND(int, i, path->count,
+									computed_columns_find_newer(change->computed, columns,
+																path->commits[i].info.id) != NULL);
+
+	return first == path->count ? NULL :
+		table_find_snapshot(lake_current_arena(), relation->table, relation->store,
+							path->commits[first].info.id);
+}
+
+/*
+ * Replaces those of the change's additions whose keys another version has by merged rows, which
+ * have its values in the given columns.  That is the merge of an update which sees no other column.
+ */
+static void
+take_values(RowChange *change, const Bitmapset *columns, const LakeSnapshot *version)
+{
+	RowKey		key = row_change_key(change);
+	RowSet	   *files = change->removals;
+	RowSet	   *rows = change->additions;
+	RowSet	   *later = row_set_create(change->source);
+	MergeStep	step = {.base = change->relation->snapshot};
+	KeyMerge	merge = {.change = change, .key = key, .action = RESOLVE_SKIP};
+
+	row_set_add_difference(NULL, later, step.base, version, NULL);
+	step.new = row_set_semijoin(key, later, rows);
+	step.old = row_set_semijoin(key, rows, step.new);
+	step.touched = row_set_create(change->source);
+	merge.steps = list_make1(&step);
+	change->removals = row_set_create(change->source);
+	change->additions = row_set_create(change->source);
+	change->unseen = bms_difference(bms_add_range(NULL, 0, change->columns.count - 1), columns);
+	key_merge(&merge);
+	change->unseen = NULL;
+	row_set_move(rows, change->removals, NULL);
+	change->additions = rows;
+	change->removals = files;
+}
+
+/* Keeps the values of the newer columns with volatile defaults.  Other tables may refer to them. */
+static void
+keep_volatile_values(RowChange *change, const Bitmapset *field_ids, const LakeSnapshot *previous)
+{
+	Bitmapset  *columns = NULL;
+	const LakeSnapshot *version;
+
+	for (int i = -1; (i = bms_next_member(change->computed->filled, i)) >= 0;)
+	{
+		if (bms_is_member(change->columns.fields[i]->id, field_ids))
+			columns = bms_add_member(columns, i);
+	}
+	if (columns == NULL || previous == NULL || row_change_key(change).count == 0)
+		return;
+	version = find_first_values(change, columns, previous);
+	if (version != NULL)
+		take_values(change, columns, version);
+}
+
 int64
-refill_main(Oid relid, const Bitmapset *field_ids)
+refill_main(Oid relid, const Bitmapset *field_ids, const LakeSnapshot *previous)
 {
 	static const KeyValue mark = {SUMMARY_REFILLED, "true"};
 	const LakeRelation *relation = open_main(relid);
@@ -162,6 +233,7 @@ refill_main(Oid relid, const Bitmapset *field_ids)
 	{
 		PendingTable *log = pending_begin(relation, PENDING_UPDATE);
 
+		keep_volatile_values(change, field_ids, previous);
 		pending_set_intent(log, &(ChangeIntent) {.summary_count = 1, .summary = &mark});
 		row_change_apply(change, log, PENDING_UPDATE, true);
 		(void) pending_end_log(log, relation, NULL, &attempt);

@@ -13,10 +13,13 @@
 extern Bitmapset *refill_find_fields(const LakeRelation *relation, int64 snapshot_id);
 
 /*
- * Adds a commit to the transaction that gives main's rows the values of those fields, if their files
- * lack them.  Returns its snapshot id, or -1 if no row needs that.  Raises the errors of the
+ * Adds a commit to the transaction that gives main's rows the values of those fields, if their
+ * files lack them.  Returns its snapshot id, or -1 if no row needs that.  Raises the errors of the
  * columns' expressions.  The caller must validate the rows.
+ *
+ * previous is the head that main had before, or NULL.  In a table with a key, a row keeps the
+ * value that a volatile default has given it in the history of that snapshot.
  */
-extern int64 refill_main(Oid relid, const Bitmapset *field_ids);
+extern int64 refill_main(Oid relid, const Bitmapset *field_ids, const LakeSnapshot *previous);
 
 #endif							/* LAKE_REFILL_H */

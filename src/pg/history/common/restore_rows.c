@@ -24,6 +24,7 @@
 #include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -94,7 +95,7 @@ fill_newer_columns(const LakeRelation *relation, int64 snapshot_id)
 	/* branch_check() refuses rows from across a conversion. */
 	if (field_ids == NULL || restore_find_converted_field(relation, snapshot_id) != NULL)
 		return -1;
-	return refill_main(relation->relid, field_ids);
+	return refill_main(relation->relid, field_ids, relation->table->current_snapshot);
 }
 
 int64
@@ -216,6 +217,28 @@ restore_read_path(const LakeRelation *relation, int64 head_id, HistoryPeriod per
 {
 	return revert_path_read(lake_current_arena(), relation->table, relation->store, head_id,
 							period);
+}
+
+List *
+restore_list_commits(const LakeRelation *relation, const LineageStep *runs, size_t count)
+{
+	List	   *commits = NIL;
+
+	for (const LineageStep *run = runs; run < runs + count; run++)
+	{
+		HistoryPeriod period;
+		RevertPath *path;
+
+		if (run->before_id == run->after_id)
+			continue;
+		period = relation_period(relation, run->before_id, run->after_id);
+		period.with_earlier = run->before_id == -1;
+		path = revert_path_read(lake_current_arena(), relation->table, relation->store,
+								run->after_id, period);
+		for (int i = revert_path_find(path, run->before_id) + 1; i < path->count; i++)
+			commits = lappend(commits, &path->commits[i].info);
+	}
+	return commits;
 }
 
 ConflictAction

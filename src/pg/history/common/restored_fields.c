@@ -9,6 +9,7 @@
 
 #include "miscadmin.h"
 
+#include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -78,34 +79,12 @@ field_was_dropped(const LakeRelation *relation, int64 snapshot_id, const LakeFie
 	return false;
 }
 
-/* Returns the SnapshotInfos of some runs, oldest first. */
-static List *
-list_commits(const LakeRelation *relation, const LineageStep *runs, size_t count)
-{
-	List	   *commits = NIL;
-
-	for (const LineageStep *run = runs; run < runs + count; run++)
-	{
-		HistoryPeriod period;
-		RevertPath *path;
-
-		if (run->before_id == run->after_id)
-			continue;
-		period = relation_period(relation, run->before_id, run->after_id);
-		period.with_earlier = run->before_id == -1;
-		path = revert_path_read(lake_current_arena(), relation->table, relation->store,
-								run->after_id, period);
-		for (int i = revert_path_find(path, run->before_id) + 1; i < path->count; i++)
-			commits = lappend(commits, &path->commits[i].info);
-	}
-	return commits;
-}
-
 UnseenFields
 unseen_fields_find(const LakeRelation *relation, const LineageStep *runs, size_t count)
 {
 	const LakeTable *table = relation->table;
-	List	   *commits = may_restore_fields(table) ? list_commits(relation, runs, count) : NIL;
+	List	   *commits = may_restore_fields(table) ?
+		restore_list_commits(relation, runs, count) : NIL;
 	UnseenFields unseen = {0};
 
 	for (int i = 0; i < table->schema->field_count; i++)

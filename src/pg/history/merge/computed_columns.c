@@ -150,7 +150,7 @@ compute_value(ExprState *expression, ExprContext *context, List *inputs, uint32 
 
 /*
  * Replaces a column's vector by one with the values of its default or generation expression.  Rows
- * that are not selected become null.  A column that ADD COLUMN has filled keeps the values that it
+ * that are not selected become null.  A column that is not generated keeps the values that it
  * already has.
  */
 static void
@@ -175,7 +175,8 @@ compute_column(const ComputedColumns *computed, const LakeColumn *column, Node *
 		CHECK_FOR_INTERRUPTS();
 		if (!is_selected)
 			vector_append_null(out);
-		else if (bms_is_member(index, computed->filled) && !vector_is_null(vectors[index], row))
+		else if (!bms_is_member(index, computed->generated) &&
+				 !vector_is_null(vectors[index], row))
 			vector_append_copy(out, vectors[index], row);
 		else
 			compute_value(state, GetPerTupleExprContext(estate), inputs, row, writer, out);
@@ -198,7 +199,7 @@ computed_columns_apply(const ComputedColumns *computed, const Bitmapset *which,
 													&TTSOpsVirtual);
 
 	/* Defaults come first, since a generated column may read one. */
-	const Bitmapset *passes[] = {computed->filled, computed->generated};
+	const Bitmapset *passes[] = {bms_difference(which, computed->generated), computed->generated};
 
 	GetPerTupleExprContext(estate)->ecxt_scantuple = ExecStoreAllNullTuple(slot);
 	slot->tts_tableOid = relation->relid;

@@ -41,12 +41,20 @@ enum
 	SETS_PER_STEP
 };
 
+/* The result of add_unseen() for the latest file */
+typedef struct LackedColumns
+{
+	const Bitmapset *missing;
+	const Bitmapset *with_unseen;
+} LackedColumns;
+
 /* The row of one key, as the steps so far have left it */
 typedef struct MergedRow
 {
 	KeyMerge   *merge;
 	RowVersions *versions;
 	LakeBytes  *cells;			/* its values, and any row id */
+	LackedColumns *lacked;
 	const RowVersion *current;	/* NULL if the table lacks the key */
 	const RowVersion *origin;	/* the version that the cells began as; NULL
 								 * if the row does not exist */
@@ -477,6 +485,24 @@ is_unchanged(const MergedRow *row)
 }
 
 /*
+ * Returns the origin of a new row, changed so that the columns in change->unseen get their
+ * defaults.  Rows share the set, since only those with the same pointer are written as one batch.
+ */
+static RowVersion
+add_unseen(const MergedRow *row)
+{
+	const Bitmapset *unseen = row->merge->change->unseen;
+	RowVersion	origin = *row->origin;
+
+	if (row->current != NULL || unseen == NULL)
+		return origin;
+	if (row->lacked->with_unseen == NULL || row->lacked->missing != origin.missing)
+		*row->lacked = (LackedColumns) {origin.missing, bms_union(origin.missing, unseen)};
+	origin.missing = row->lacked->with_unseen;
+	return origin;
+}
+
+/*
  * Merges one key, starting from its current row.  If the result differs from that, adds the removal
  * of the current row and the merged row to the change, as far as they exist.
  */
@@ -508,7 +534,12 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 	}
 	add_version(merge->change->removals, row->current);
 	if (row->origin != NULL)
-		row_versions_emit(row->versions, row->cells, row->origin);
+	{
+		RowVersion	origin = add_unseen(row);
+
+		row_versions_emit(row->versions, row->cells, &origin);
+	}
+	merge->change->merged.deletes |= row->origin == NULL && row->current != NULL;
 	merge->change->merged.inserts |= row->origin != NULL && row->current == NULL;
 	merge->change->merged.combined += row->is_combined;
 }
@@ -650,6 +681,7 @@ void
 key_merge(KeyMerge *merge)
 {
 	LakeBytes  *cells = palloc0_array(LakeBytes, merge->change->columns.count + 1);
+	LackedColumns lacked = {0};
 	RowVersions *versions;
 	const RowVersion *group;
 	int			count;
@@ -662,6 +694,6 @@ key_merge(KeyMerge *merge)
 	while ((count = row_versions_next(versions, &group)) > 0)
 	{
 		if (is_mergeable(merge, group, count))
-			merge_key(&(MergedRow) {merge, versions, cells}, group, count);
+			merge_key(&(MergedRow) {merge, versions, cells, &lacked}, group, count);
 	}
 }

@@ -28,6 +28,7 @@
 
 #include "utils/memutils.h"
 
+#include "pg/history/merge/erased_rows.h"
 #include "pg/history/merge/fill_values.h"
 #include "pg/history/merge/key_merge.h"
 #include "pg/history/merge/revert_rows.h"
@@ -213,7 +214,7 @@ withhold_old_versions(const Reverter *reverter, RowSet *skipped, RowKey key)
 	return replacing->count == change->additions->count;
 }
 
-/* Might the commit of the snapshot at an index add rows in its other snapshots, as a reload does? */
+/* Might the commit of the snapshot at an index add rows in its other snapshots, like a reload? */
 static bool
 may_add_rows_nearby(CommitFinder *finder, const RevertPath *path, int index)
 {
@@ -413,14 +414,16 @@ typedef struct KeyedRevert
 /*
  * Is a commit selected, and not the one in which ADD COLUMN has filled a column?  That one copies
  * all rows without being a compaction.  A step must not span it, or it would take the new values
- * for changes to undo.
+ * for changes to undo.  The same goes for the commit that fills the column again after a rollback,
+ * unless that is the rollback itself, as in a linear history.
  */
 static bool
 is_in_step(const PathCommit *commit)
 {
 	const SnapshotInfo *info = &commit->info;
 
-	if (!commit->is_selected)
+	if (!commit->is_selected ||
+		(snapshot_summary_value(info, SUMMARY_REFILLED) != NULL && !commit->may_readd))
 		return false;
 	return snapshot_has_operation(info, "replace") ||
 		!strings_equal(snapshot_summary_value(info, SUMMARY_COPIED_RECORDS), "all");
@@ -652,6 +655,7 @@ revert_by_key(Reverter *reverter)
 	merge->steps = make_steps(reverter);
 	if (merge->steps == NIL)
 		return;
+	erased_rows_resolve(merge, reverter->path, &reverter->result.conflicts);
 	if (prepare_deletions(&revert))
 	{
 		row_set_add(reverter->change->removals, revert.surviving);

@@ -354,7 +354,7 @@ copy_rows(const RowChange *change, PendingTable *table)
 		if (rows->count == 0)
 			continue;
 		reader = row_reader_begin(&input, rows);
-		missing = computed_columns_missing(change->computed, reader);
+		missing = bms_union(computed_columns_missing(change->computed, reader), change->unseen);
 		while (task_reader_next(reader, &batch))
 		{
 			for (int i = 0; i < count; i++)
@@ -464,14 +464,6 @@ row_change_apply(RowChange *change, PendingTable *table, PendingUse use, bool en
 		else
 			delete_each_row(table, task, rows->positions);
 	}
-	if (row_change_unseen_field(change) != NULL &&
-		(change->additions->count > 0 || change->merged.inserts))
-		ereport(WARNING,
-				errmsg("new rows of foreign table \"%s\" were written without column \"%s\"",
-					   change->relation->name,
-					   name_from_lake(row_change_unseen_field(change)->name)),
-				errdetail("It was dropped at that time.  A row whose key was changed counts as new."),
-				errhint("Fill the column with UPDATE."));
 	copy_rows(change, table);
 	if (change->merged.count > 0)
 		write_merged_rows(change, table);

@@ -28,6 +28,7 @@ typedef struct MergedRows
 	int64		count;
 	int64		combined;		/* how many have changes of both sides */
 	bool		inserts;		/* has any a key that the table lacks? */
+	bool		deletes;		/* does the merge also remove a key? */
 } MergedRows;
 
 /* The rows to remove from a table's current version, and the rows to add to it */

@@ -512,18 +512,51 @@ check_order(const RevertRequest *request, const RevertedRows *rows, ConflictActi
 }
 
 /*
- * Warns if a revert has changed nothing because the rows to restore have been loaded again.  It
- * then leaves no commit, so check_order() cannot stop a later revert of that load from deleting
- * them.
+ * Must a revert that changes no row be committed nevertheless?  If the rows to restore have been
+ * loaded again, check_order() needs the commit to keep a revert of that load from deleting them.
+ * And it must be possible to undo such a commit in turn.
  */
-static void
-warn_if_reloaded(const RevertRequest *request, const RevertedRows *rows)
+static bool
+needs_record(const RevertRequest *request, const RevertedRows *rows)
 {
-	if (rows->occupied != 0)
-		ereport(WARNING,
-				errmsg("nothing was reverted in table \"%s\", because the deleted rows have been inserted again",
-					   request->relation->name),
-				errhint("If that load is wrong too, revert both in one call.  Reverting only the load would delete those rows."));
+	const RevertPath *path = request->path;
+
+	for (int i = path->range.first; i <= path->range.last && rows->conflicts.key.count > 0; i++)
+	{
+		const PathCommit *commit = &path->commits[i];
+
+		if (commit->is_selected && commit->reverted_count > 0 &&
+			commit->reverted[0].first < path->range.first)
+			return true;
+	}
+	return rows->occupied != 0;
+}
+
+/* Adds an empty snapshot that names the reverted commits, and returns its id. */
+static int64
+commit_record(const RevertRequest *request)
+{
+	/* A commit without files needs an entry for its summary. */
+	static const KeyValue entry = {SUMMARY_COPIED_RECORDS, "0"};
+	const LakeSnapshot *head = request->relation->snapshot;
+	CommitRanges runs = request->selected.runs;
+	PendingTable *log = pending_begin_removal(request->relation);
+	ChangeSet  *changes = MemoryContextAllocZero(log->context, sizeof *changes);
+	CommitRange *ranges = MemoryContextAlloc(log->context, runs.count * sizeof *ranges);
+	CommitAttempt attempt;
+
+	memcpy(ranges, runs.items, runs.count * sizeof *ranges);
+	changes->base_snapshot_id = head->id;
+	changes->base_sequence_number = head->sequence_number;
+	changes->intent = (ChangeIntent)
+	{
+		.reverted =
+		{
+			runs.count, ranges
+		}, .summary_count = 1, .summary = &entry
+	};
+	(void) pending_end_log(log, request->relation, pending_commit_options(log, changes), &attempt);
+	return attempt.snapshot_id;
 }
 
 /*
@@ -594,8 +627,8 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 
 		outcome.current_id = commit_rows(request, &rows, rows.matched > 0 || overwrites);
 	}
-	else
-		warn_if_reloaded(request, &rows);
+	else if (needs_record(request, &rows))
+		outcome.current_id = commit_record(request);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	outcome.detail = outcome.added + outcome.removed == 0 ? "No row was changed." :

@@ -72,7 +72,8 @@ note_position(List *positions, const SnapshotInfo *info, size_t age, const Strea
 
 		if (!text_has_prefix(entry->key, keys->prefix) || entry->value == NULL)
 			continue;
-		position->entries[position->count++] = (KeyValue) {
+		position->entries[position->count++] = (KeyValue)
+		{
 			pstrdup(entry->key), pstrdup(entry->value)
 		};
 		appendStringInfo(&job, "%s=%s\n", entry->key,
@@ -127,8 +128,8 @@ note_commit(DiscardedCommits *commits, const SnapshotInfo *info, size_t age, boo
 }
 
 /*
- * Returns a number for each snapshot of an index.  It counts the ancestors of head_id from 1, newest
- * first, until it meets one of to_id, and is 0 for all others.
+ * Returns a number for each snapshot of an index.  It counts the ancestors of head_id from 1,
+ * newest first, until it meets one of to_id, and is 0 for all others.
  */
 static size_t *
 number_discarded(LakeArena *arena, const SnapshotIndex *index, int64 head_id, int64 to_id)

@@ -1,0 +1,213 @@
+/*
+ * The tables that a schema's repair omits because they have been created since its start.
+ *
+ * Emptying them would destroy the copies that a user saves before a repair.  But a new table must
+ * not be omitted if queries from before that time would now read it: if it is a partition, if it
+ * has taken the name of a dropped table, or if it was only empty.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/timestamp.h"
+
+#include "base/text.h"
+#include "pg/cleanup/dropped_tables.h"
+#include "pg/cleanup/holds.h"
+#include "pg/config/selector.h"
+#include "pg/history/new_tables.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/cleanup.h"
+#include "table/lineage/history_view.h"
+#include "table/lineage/lineage.h"
+
+/* Iceberg's default for write.metadata.previous-versions-max */
+#define DEFAULT_LOGGED_VERSIONS 100
+
+/* The argument and the result of examine_dropped() */
+typedef struct Predecessor
+{
+	const LakeRelation *successor;
+	const DroppedTable *dropped;
+	TimestampTz since;
+	bool		is_new;
+} Predecessor;
+
+/* Returns a time in milliseconds since 1970. */
+static int64
+to_milliseconds(TimestampTz time)
+{
+	LakeSelector selector = {0};
+
+	selector_set_time(&selector, time);
+	return selector.time_us / 1000;
+}
+
+/* Returns the oldest retained snapshot of a table, or NULL. */
+static const SnapshotInfo *
+first_snapshot(const LakeTable *table, ObjectStore *store)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	return snapshot_iterator_next(view_snapshots(arena, history_view(arena, table, store,
+																	 WHOLE_HISTORY)), arena);
+}
+
+/*
+ * Has a table no snapshot, or still its very first one, from after a time?  Otherwise, its earlier
+ * history may just have expired.
+ */
+static bool
+is_first_written_after(const LakeTable *table, ObjectStore *store, TimestampTz since)
+{
+	const SnapshotInfo *first = first_snapshot(table, store);
+
+	return first == NULL ||
+		(first->sequence_number <= 1 && first->timestamp_ms > to_milliseconds(since) &&
+		 table_was_empty_before(lake_current_arena(), table, store, first));
+}
+
+/* Returns the record of a clone's creation, or NULL. */
+static const Hold *
+find_hold(const LakeTable *table)
+{
+	return table->uuid == NULL ? NULL : hold_of(table);
+}
+
+bool
+new_table_begins_after(const LakeRelation *relation, TimestampTz since)
+{
+	const Hold *hold = find_hold(relation->table);
+
+	return hold != NULL ? hold->created_at > since :
+		is_first_written_after(relation->table, relation->store, since);
+}
+
+/* Has a role committed to a table?  True if the role is NULL. */
+static bool
+has_commits_by(const LakeRelation *relation, const char *role)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator;
+	const SnapshotInfo *info;
+
+	if (role == NULL)
+		return true;
+	iterator = view_snapshots(arena, relation_history(relation, WHOLE_HISTORY));
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (strings_equal(snapshot_author(info), role))
+			return true;
+	}
+	return false;
+}
+
+/* Returns the lower of a limit and the value of a table property, if that is set. */
+static int64
+lower_limit(const LakeTable *table, const char *key, int64 limit)
+{
+	const char *text = table_property(lake_current_arena(), table, key);
+	int64_t		value;
+
+	return text != NULL && text_to_int64(text, &value) ? Min(value, limit) : limit;
+}
+
+/*
+ * Might a table have existed at a time before its first snapshot?  Our own first snapshot records
+ * when the table was created.  For others, only the metadata log shows that, until it is full.
+ */
+static bool
+may_have_been_empty(const LakeRelation *relation, TimestampTz since)
+{
+	const LakeTable *table = relation->table;
+	const CleanupOps *cleanup = table->format->cleanup;
+	int64		limit = lower_limit(table, "write.metadata.previous-versions-max", PG_INT64_MAX);
+	const MetadataLogEntry *log;
+	size_t		count;
+
+	if (cleanup == NULL || cleanup->metadata_log == NULL || find_hold(table) != NULL ||
+		snapshot_is_own(first_snapshot(table, relation->store)))
+		return false;
+	limit = lower_limit(table, PROPERTY_PREVIOUS_VERSIONS,
+						limit == PG_INT64_MAX ? DEFAULT_LOGGED_VERSIONS : limit);
+	log = cleanup->metadata_log(lake_current_arena(), table, &count);
+	return count > 0 && ((int64) count >= limit || log[0].timestamp_ms <= to_milliseconds(since));
+}
+
+/* lake_try callback that sets Predecessor.is_new. */
+static void
+examine_dropped(void *arg)
+{
+	Predecessor *old = arg;
+	const LakeRelation *successor = old->successor;
+	const LakeTable *table = lake_metadata_open(successor->server_oid,
+												old->dropped->metadata_location,
+												successor->server->owner);
+
+	old->is_new = is_first_written_after(table, successor->store, old->since);
+}
+
+/*
+ * Returns the recoverable table that had the relation's name and has been dropped since a time, or
+ * NULL.  One that is known to have had no rows at that time does not count.
+ */
+static const DroppedTable *
+find_predecessor(const LakeRelation *relation, TimestampTz since)
+{
+	const char *schema = get_namespace_name(get_rel_namespace(relation->relid));
+
+	foreach_ptr(const DroppedTable, dropped,
+				dropped_tables_list(schema, get_rel_name(relation->relid)))
+	{
+		Predecessor old = {.successor = relation, .dropped = dropped, .since = since};
+
+		if (dropped->dropped_at > since && (lake_try(examine_dropped, &old) != NULL || !old.is_new))
+			return dropped;
+	}
+	return NULL;
+}
+
+/* Refuses to omit a table that has replaced a dropped one. */
+static void
+check_predecessor(const LakeRelation *relation, TimestampTz since)
+{
+	const DroppedTable *dropped = find_predecessor(relation, since);
+
+	if (dropped != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo the changes of table \"%s\", which has been dropped and created again",
+					   relation->name),
+				errhint("Rename the new table, and have the owner call lake.undrop_table(%s, '%s'). To keep the new table instead, rename it only for the call.",
+						quote_literal_cstr(quote_qualified_identifier(dropped->schema,
+																	  dropped->name)),
+						timestamptz_to_str(dropped->dropped_at)));
+}
+
+void
+new_table_check_omission(const LakeRelation *relation, TimestampTz since, const char *role)
+{
+	if (!has_commits_by(relation, role))
+		return;
+	check_predecessor(relation, since);
+	if (relation->snapshot == NULL || relation->snapshot->total_records == 0)
+		return;
+
+	/* Its rows may have been moved there, as by lake.archive_partition(). */
+	if (get_rel_relispartition(relation->relid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo the changes of partition \"%s\", whose history begins after that time",
+					   relation->name),
+				errdetail("Its rows may be new, or may have been moved from another partition."),
+				errhint("To remove them, TRUNCATE the partition first. To keep them, detach it for the call."));
+	if (may_have_been_empty(relation, since))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo the changes of table \"%s\", whose history begins after that time",
+					   relation->name),
+				errdetail("Another engine has made its first commit, and it may have been empty before."),
+				errhint("To remove its rows, TRUNCATE the table first. To keep them, move it to another schema for the call."));
+}
