@@ -191,6 +191,11 @@ DROP FOREIGN TABLE defaults;
 SET datestyle = SQL; SET timezone = 'Asia/Kolkata'; SET extra_float_digits = -10;
 IMPORT FOREIGN SCHEMA n LIMIT TO (defaults) FROM SERVER other_engines INTO other_engines;
 SET datestyle = ISO; SET timezone = UTC; RESET extra_float_digits;
+-- An INSERT must not store null where other engines would store that default.
+BEGIN;
+INSERT INTO defaults (id, bad) VALUES (0, 'supplied');
+INSERT INTO defaults (id) VALUES (0);
+ROLLBACK;
 CALL edit('defaults', '{schemas,0,fields,9,write-default}', 'null');
 CREATE FOREIGN TABLE inferred () SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');
 CREATE FOREIGN TABLE narrow (id int, p half) SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');
@@ -218,6 +223,7 @@ CREATE DOMAIN trapped AS int CHECK (trap());
 ALTER TYPE half OWNER TO pg_monitor;
 CREATE FOREIGN TABLE untrusted (l trapped[]) SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');
 ALTER TABLE untrusted ADD p half;
+INSERT INTO untrusted (l) VALUES (NULL);
 ROLLBACK;
 
 \echo == columns of type unknown

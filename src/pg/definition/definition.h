@@ -76,6 +76,9 @@ typedef struct Definition
 								 * that is NOT VALID */
 	List	   *triggers;		/* DefinedTriggers */
 
+	/* The search_path that the text of a saved definition needs, or NULL */
+	const char *operator_path;
+
 	/* Only definition_read_lake() sets these. */
 	const LakeRelation *relation;
 	List	   *key_options;	/* DefElems */

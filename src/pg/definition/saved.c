@@ -28,6 +28,7 @@
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
 
+#include "base/text.h"
 #include "pg/datum/typemap.h"
 #include "pg/definition/deparsed.h"
 #include "pg/definition/saved.h"
@@ -42,7 +43,7 @@
 
 #define FORMAT_VERSION	"2"
 
-/* The version that lacks the labels of enums */
+/* The version that lacks the labels of enums, and operator_path */
 #define UNLABELED_VERSION "1"
 
 #define RECOVERY_HINT \
@@ -63,7 +64,7 @@ typedef struct SavedDefinition
 	List	   *objects;		/* see used_objects() */
 	const char *calls;			/* see list_calls(); NULL from 0.8.0 */
 	const char *grants;			/* for a notice, or NULL */
-	List	   *omissions;		/* Strings: see omit_lossy_parts() */
+	List	   *omissions;		/* Strings: see report_omissions() */
 	List	   *labels;			/* SavedLabels */
 	bool		has_triggers;	/* has definition_load() left out any? */
 } SavedDefinition;
@@ -266,8 +267,10 @@ transfer_definition(Transfer *transfer, SavedDefinition *saved, const char *vers
 	saved->calls = transfer_text(transfer, saved->calls);
 	saved->grants = transfer_text(transfer, saved->grants);
 	saved->omissions = transfer_list(transfer, saved->omissions, sizeof(String), transfer_setting);
-	if (strcmp(version, UNLABELED_VERSION) != 0)
-		saved->labels = transfer_list(transfer, saved->labels, sizeof(SavedLabel), transfer_label);
+	if (strcmp(version, UNLABELED_VERSION) == 0)
+		return;
+	saved->labels = transfer_list(transfer, saved->labels, sizeof(SavedLabel), transfer_label);
+	table->operator_path = transfer_text(transfer, table->operator_path);
 }
 
 /* ---- the arrays of version 0.8.0 ---- */
@@ -363,11 +366,11 @@ used_objects(const Definition *definition)
 }
 
 /*
- * Applies deparsed_calls() to all expressions of a definition.  Inherited triggers are left out,
- * because a restored table does not have them.
+ * Returns all expressions of a definition.  Inherited triggers are left out, because a restored
+ * table does not have them.
  */
-static char *
-list_calls(const Definition *definition)
+static List *
+list_trees(const Definition *definition)
 {
 	List	   *trees = NIL;
 
@@ -377,7 +380,13 @@ list_calls(const Definition *definition)
 		trees = lappend(trees, constraint->tree);
 	foreach_ptr(const DefinedTrigger, trigger, definition->triggers)
 		trees = lappend(trees, trigger->is_inherited ? NULL : trigger->tree);
-	return deparsed_calls((Node *) trees);
+	return trees;
+}
+
+static char *
+list_calls(const Definition *definition)
+{
+	return deparsed_calls((Node *) list_trees(definition));
 }
 
 /* Returns the OIDs of the enums within the columns of a definition. */
@@ -446,50 +455,27 @@ check_labels(const SavedDefinition *saved, const char *name)
 	}
 }
 
-static void
-note_omission(SavedDefinition *saved, char *text)
-{
-	saved->omissions = lappend(saved->omissions, makeString(text));
-}
-
 /*
- * Removes the defaults, constraints and triggers whose text would mean another operator, and notes
- * them for a warning.  Getting the rows back matters more than restoring those parts.
+ * Returns a search_path with the schemas of a definition's operators, if its text cannot name one
+ * of them, or else NULL.  check_calls() verifies that the text then has its former meaning.
  */
-static void
-omit_lossy_parts(SavedDefinition *saved)
+static const char *
+find_operator_path(const SavedDefinition *saved)
 {
-	Definition *table = &saved->table;
+	const char *path = "pg_catalog";
+	List	   *schemas = NIL;
 
-	foreach_ptr(DefinedColumn, column, table->columns)
+	if (!deparsed_loses_operator((Node *) list_trees(&saved->table)))
+		return NULL;
+	foreach_ptr(const ObjectAddress, object, saved->objects)
 	{
-		char		generated = column->attribute.attgenerated;
-
-		if (!deparsed_loses_operator(column->tree) ||
-			(generated && generated != ATTRIBUTE_GENERATED_STORED))
-			continue;
-		note_omission(saved, psprintf(generated ? "%s GENERATED ALWAYS AS (%s)" : "%s DEFAULT %s",
-									  quote_identifier(column->name), column->expression));
-		column->attribute.attgenerated = '\0';
-		column->expression = NULL;
-		column->tree = NULL;
+		if (object->classId == OperatorRelationId &&
+			strings_equal(get_opname(object->objectId), "="))
+			schemas = list_append_unique_oid(schemas, get_object_namespace(object));
 	}
-	foreach_ptr(DefinedConstraint, check, list_copy(table->constraints))
-	{
-		if (!deparsed_loses_operator(check->tree))
-			continue;
-		note_omission(saved, psprintf("CONSTRAINT %s %s", quote_identifier(check->name),
-									  deparsed_name_row(check->text, table->name)));
-		table->constraints = list_delete_ptr(table->constraints, check);
-	}
-	foreach_ptr(DefinedTrigger, trigger, list_copy(table->triggers))
-	{
-		if (trigger->is_inherited || !deparsed_loses_operator(trigger->tree))
-			continue;
-		note_omission(saved, psprintf("%s%s%s", trigger->head, ddl_quoted_name(table->relid),
-									  trigger->tail));
-		table->triggers = list_delete_ptr(table->triggers, trigger);
-	}
+	foreach_oid(schema, schemas)
+		path = psprintf("%s, %s", path, quote_identifier(get_namespace_name(schema)));
+	return psprintf("%s, pg_temp", path);
 }
 
 Datum
@@ -500,7 +486,7 @@ definition_save(Oid relid, List **objects)
 	SavedDefinition saved = {*definition_read(relid)};
 
 	*objects = saved.objects = used_objects(&saved.table);
-	omit_lossy_parts(&saved);
+	saved.table.operator_path = find_operator_path(&saved);
 	saved.calls = list_calls(&saved.table);
 	saved.grants = relation_describe_grants(relid);
 	saved.labels = list_labels(&saved.table);
@@ -586,7 +572,7 @@ replace_parser_hint(void *arg)
 		errhint("If it was dropped, create it again.  " RECOVERY_HINT);
 }
 
-/* Warns of each part that omit_lossy_parts() has removed. */
+/* Warns of each part that was not saved, because version 1 has no operator_path. */
 static void
 report_omissions(const SavedDefinition *saved, const char *name)
 {

@@ -532,6 +532,14 @@ definition_add_triggers(const Definition *definition, Oid relid)
 
 /* ---- new tables ---- */
 
+/* Lets the text of a saved definition find its operators, until identity_restore(). */
+static void
+use_operator_path(const Definition *definition)
+{
+	if (definition->operator_path != NULL)
+		setting_override("search_path", definition->operator_path);
+}
+
 /*
  * Changes the owner directly.  ALTER TABLE would insist that the owner has CREATE on the schema,
  * which is not so in a new schema with the tables of several roles.
@@ -590,6 +598,7 @@ definition_create(const Definition *definition, Oid schema, const char *name, Oi
 	SavedIdentity caller = definition_begin(GetUserId());
 	DefinitionWriter writer = {definition};
 
+	use_operator_path(definition);
 	foreach_ptr(const DefinedColumn, column, definition->columns)
 	{
 		foreach_ptr(const DefinedSequence, sequence, column->sequences)
@@ -619,6 +628,7 @@ definition_extend(const Definition *definition, const Definition *table)
 	Oid			schema = get_rel_namespace(table->relid);
 	List	   *kept = NIL;
 
+	use_operator_path(definition);
 	foreach_ptr(const DefinedColumn, column, definition->columns)
 	{
 		const DefinedColumn *present = definition_column(table, column->name);

@@ -36,6 +36,10 @@ extern void row_check_insert(ModifyTableState *state,
 extern void row_check_update(EState *estate, ResultRelInfo *result,
 							 TupleTableSlot *slot);
 
+/* Raises an error if an INSERT would store NULL in place of a default that IMPORT has skipped. */
+extern void row_check_omitted(ModifyTableState *state, ResultRelInfo *result,
+							  const LakeRelation *relation);
+
 /* Sets the columns that another engine has dropped to NULL, if a new row has only their defaults. */
 extern void row_discard_lost_defaults(ModifyTableState *state, ResultRelInfo *result,
 									  const LakeRelation *relation, TupleTableSlot *slot);
