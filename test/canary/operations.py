@@ -229,8 +229,10 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
     """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}', "where" => 'id > 0')""",
     """rewrite_data_files('{t}', 'sort', 'd', '{"rewrite-all": "true"}')""",
     "add_files('{t}', '" + WAREHOUSE + "/in.parquet')",
-)) + each("lake_part", HISTORY, WRITE, NEIGHBOR) + each("plain typed parted tiered shared", calls(
+)) + each("lake_part", HISTORY, WRITE, NEIGHBOR) + each("plain typed parted tiered", calls(
+    # The neighbor's partition keeps "shared" from writing its last changes.
     "drop_mirror('{t}')",
+)) + each("plain typed parted tiered shared", calls(
     "abandon_mirror('{t}')",
     """attach_mirror('{t}', '{t}_lake', 'at', (SELECT coalesce(max(tiering_boundary), '-infinity')
                      FROM lake.mirrors WHERE source = '{t}'::regclass))""",
@@ -409,8 +411,13 @@ TRANSPARENT = each("spanning", [
     "stop_tiering('{t}')",
 )) + each("typed", calls("set_tiering('{t}', transparent => true)"))
 
-# The table "engine" stands for another engine, which knows nothing of the author's domains.
-OTHER_ENGINE = as_author("""
+# The table "engine" stands for another engine, which knows nothing of the author's domains.  The
+# author may map it once the session's superuser has allowed that.
+SUPERUSER_SESSIONS = OWNERS[1:]
+OTHER_ENGINE = """
+    SELECT set_config('canary.role', current_setting('role'), true); SET LOCAL ROLE NONE;
+    ALTER SERVER lake OPTIONS (ADD mapping 'usage');
+    SELECT set_config('role', current_setting('canary.role'), true);""" + as_author("""
     CREATE TYPE bare_pair AS (f int);
     CREATE DOMAIN past AS date CHECK (VALUE <= now());
     CREATE DOMAIN known AS grade CHECK (ARRAY[VALUE] = ARRAY[VALUE] AND to_json(VALUE) IS NOT NULL);
@@ -432,14 +439,14 @@ FOLLOWING = once([OTHER_ENGINE + sql for sql in (
     "SELECT o FROM n",
     "SELECT d, a, p FROM n",
     "SELECT (p).f FROM n",
-)], None, EVERYONE) + once([OTHER_ENGINE + sql for sql in (
+)], None, SUPERUSER_SESSIONS + NEIGHBOR) + once([OTHER_ENGINE + sql for sql in (
     "ALTER TABLE engine ADD more int; " + SYNC,
     "ALTER TABLE engine DROP spare; " + SYNC,
     "ALTER TABLE engine RENAME spare TO other; ALTER TABLE engine ALTER d TYPE bigint; " + SYNC,
-)]) + once(["CREATE SCHEMA doomed AUTHORIZATION author; " + LEFTOVER + sql for sql in (
+)], None, SUPERUSER_SESSIONS) + once(["CREATE SCHEMA doomed AUTHORIZATION author; " + LEFTOVER + sql for sql in (
     "DROP TYPE doomed.state",
     "DROP TYPE doomed.state; DROP SCHEMA doomed",
-)], None, OWNERS[2:])
+)], None, [SUPERUSER])
 
 ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT + FOLLOWING
 
