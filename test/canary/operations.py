@@ -416,7 +416,8 @@ TRANSPARENT = each("spanning", [
 SUPERUSER_SESSIONS = OWNERS[1:]
 OTHER_ENGINE = """
     SELECT set_config('canary.role', current_setting('role'), true); SET LOCAL ROLE NONE;
-    ALTER SERVER lake OPTIONS (ADD mapping 'usage');
+    SET LOCAL session_replication_role = replica; ALTER SERVER lake OPTIONS (ADD mapping 'usage');
+    SET LOCAL session_replication_role = origin;
     SELECT set_config('role', current_setting('canary.role'), true);""" + as_author("""
     CREATE TYPE bare_pair AS (f int);
     CREATE DOMAIN past AS date CHECK (VALUE <= now());
@@ -424,9 +425,9 @@ OTHER_ENGINE = """
     CREATE FOREIGN TABLE engine (id int NOT NULL, at date, d int, o text, a int[], p bare_pair, spare int)
         SERVER lake OPTIONS (namespace 'theirs', create_if_missing 'true');
     INSERT INTO engine VALUES (1, '2000-01-01', 1, 'a', '{1}', ROW(1), 1);
-    CREATE FOREIGN TABLE n (id int NOT NULL, at past, d dom CHECK (d > hit('check')), o known, a element[], p pair,
-        spare int DEFAULT hit('default'))
+    CREATE FOREIGN TABLE n (id int NOT NULL, at past, d dom, o known, a element[], p pair, spare int)
         SERVER lake OPTIONS (namespace 'theirs', "table" 'engine', primary_key 'id')""") + "; "
+CALLBACKS = as_author("ALTER TABLE n ADD CHECK (d > hit('check')), ALTER spare SET DEFAULT hit('default')") + "; "
 SYNC = "SELECT * FROM lake.sync_namespace('lake', 'theirs', 'app')"
 LEFTOVER = as_author("""
     CREATE TYPE doomed.state AS ENUM ('new');
@@ -439,7 +440,7 @@ FOLLOWING = once([OTHER_ENGINE + sql for sql in (
     "SELECT o FROM n",
     "SELECT d, a, p FROM n",
     "SELECT (p).f FROM n",
-)], None, SUPERUSER_SESSIONS + NEIGHBOR) + once([OTHER_ENGINE + sql for sql in (
+)], None, SUPERUSER_SESSIONS + NEIGHBOR) + once([OTHER_ENGINE + CALLBACKS + sql for sql in (
     "ALTER TABLE engine ADD more int; " + SYNC,
     "ALTER TABLE engine DROP spare; " + SYNC,
     "ALTER TABLE engine RENAME spare TO other; ALTER TABLE engine ALTER d TYPE bigint; " + SYNC,
