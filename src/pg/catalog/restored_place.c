@@ -57,7 +57,8 @@ enum
  * A place is one of these prefixes and a value.  Directories are canonical, and do not include the
  * endpoint of their bucket, since one service can have many names.
  */
-#define PLACE_DIRECTORY "directory "	/* a warehouse, or the location of a table */
+#define PLACE_DIRECTORY "directory "	/* a warehouse, or the location of a
+										 * table */
 #define PLACE_ALLOWED "allowed "	/* one of allowed_locations */
 #define PLACE_SERVICE "service "	/* the host and port of a REST catalog */
 #define PLACE_UUID "uuid "		/* a table of a remote catalog */
@@ -117,8 +118,10 @@ typedef struct PlaceRequest
 {
 	Oid			server;
 	Oid			relid;
-	List	   *of_catalog;		/* where the tables of the server's catalog are */
-	List	   *of_table;		/* where only the foreign table's lake table is */
+	List	   *of_catalog;		/* where the tables of the server's catalog
+								 * are */
+	List	   *of_table;		/* where only the foreign table's lake table
+								 * is */
 } PlaceRequest;
 
 /* lake_try callback: sets the places of a PlaceRequest. */
@@ -269,7 +272,8 @@ restored_place_record(Oid server_oid, Oid relid)
 		insert_places(server->servername, relid, list_make1(pstrdup(UNKNOWN_PLACE)));
 		return;
 	}
-	insert_places(server->servername, relid, list_concat_copy(request.of_catalog, request.of_table));
+	insert_places(server->servername, relid, request.of_catalog);
+	insert_places(server->servername, relid, request.of_table);
 	if (owns_database && !OidIsValid(relid) && has_only_restored_servers(server->fdwid))
 		insert_places(ANY_SERVER, InvalidOid, request.of_catalog);
 	if (owns_database)
@@ -315,8 +319,10 @@ restored_place_forget_all(void)
 /* What the places are compared with */
 typedef struct TableSite
 {
-	List	   *paths;			/* of the table's directory and current metadata */
-	List	   *stray_paths;	/* those of them for which PLACE_ALLOWED counts */
+	List	   *paths;			/* of the table's directory and current
+								 * metadata */
+	List	   *stray_paths;	/* those of them for which PLACE_ALLOWED
+								 * counts */
 	const char *service;		/* NULL unless its catalog is a REST one */
 	const char *uuid;			/* NULL unless its catalog is remote */
 } TableSite;

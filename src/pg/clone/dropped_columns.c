@@ -67,7 +67,8 @@ merge_check_dropped_columns(const TableMerge *merge)
 		bool		is_dropped = field != NULL &&
 			lake_schema_find_id(rows->cloned_schema, field->id) != NULL &&
 			lake_schema_find_id(rows->source->table->schema, field->id) == NULL;
-		bool		is_computed = column->attribute.attgenerated != '\0' || column->sequences != NIL;
+		bool		is_computed = column->attribute.attgenerated != '\0' ||
+			column->sequences != NIL;
 
 		if (is_dropped && !is_computed && has_changed_field(rows, field))
 			merge_refuse(rows->clone,

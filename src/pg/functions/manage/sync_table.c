@@ -434,9 +434,9 @@ open_table(SchemaSync *sync)
 	sync->columns = change->after.columns;
 	sync->column_count = change->column_count;
 
-	/* A managed table that opens with another UUID is from a schema-only dump, and keeps its own. */
+	/* A managed table that opens with another UUID comes from a schema-only dump. */
 	sync->is_replaced = sync->scope->ids == FIELD_IDS_STALE && sync->scope->table->uuid != NULL &&
-		!change->after.parsed.is_managed;
+		!managed_is_recorded(&change->after.parsed);
 	sync->uuid = pstrdup(sync->scope->table->uuid == NULL ? "" : sync->scope->table->uuid);
 	load_schemas(sync);
 }
