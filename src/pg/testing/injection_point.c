@@ -39,31 +39,46 @@ wait_for_lock(int64 key)
 	LockRelease(&tag, ExclusiveLock, false);
 }
 
-void
-injection_point_table(Oid relid)
+static void
+wait_without_timeout(int64 key)
 {
 	int			nest_level = NewGUCNestLevel();
 
 	(void) set_config_option("lock_timeout", "0", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 							 true, 0, false);
-	wait_for_lock(relid);
+	wait_for_lock(key);
 	AtEOXact_GUC(true, nest_level);
+}
+
+void
+injection_point_table(Oid relid)
+{
+	wait_without_timeout(relid);
 }
 
 void
 injection_point(const char *name)
 {
+	int32		key;
+
 	if (!injection_point_is(name))
 		return;
-	wait_for_lock(DatumGetInt32(DirectFunctionCall1Coll(hashtext, C_COLLATION_OID,
-														CStringGetTextDatum(name))));
+	key = DatumGetInt32(DirectFunctionCall1Coll(hashtext, C_COLLATION_OID,
+												CStringGetTextDatum(name)));
+	if (strcmp(name, "before-parse") != 0)
+	{
+		wait_for_lock(key);
+		return;
+	}
+
+	/* Synchronization parses its commands under a short lock_timeout. */
+	wait_without_timeout(key);
 
 	/*
 	 * Any new lock on a relation would also make the parser see what was
 	 * renamed.
 	 */
-	if (strcmp(name, "before-parse") == 0)
-		AcceptInvalidationMessages();
+	AcceptInvalidationMessages();
 }
 
 void
