@@ -16,7 +16,7 @@
 #include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/ddl/analyze.h"
-#include "pg/ddl/import.h"
+#include "pg/ddl/import_schema.h"
 #include "pg/executor/modify/direct_modify.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/scan/explain.h"

@@ -50,7 +50,7 @@ is_harmful_function(Oid function, void *arg)
 		strstr(name, "pg_input_") == name;
 }
 
-/* Does the server compare and hash the values of an enum or composite type with its own functions? */
+/* Does the server compare and hash an enum or composite type with its own functions? */
 static bool
 has_built_in_classes(Oid type)
 {
@@ -58,7 +58,7 @@ has_built_in_classes(Oid type)
 		GetDefaultOpClass(type, HASH_AM_OID) < FirstNormalObjectId;
 }
 
-/* Can handling values of a type run user-defined code?  If is_created, they come from a function. */
+/* Can handling a type's values run user-defined code?  If is_created, a function makes them. */
 static bool
 is_harmful_type(Oid type, bool is_created)
 {

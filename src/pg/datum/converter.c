@@ -88,7 +88,7 @@ copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
 }
 
 /*
- * Prepares to run the user-defined code of domains.  Unless that code is a reader's own, names in it
+ * Prepares to run the user-defined code of domains.  Unless that code is a reader's own, its names
  * must not be looked up in the reader's search_path, where a third role could capture them.
  */
 static SavedIdentity

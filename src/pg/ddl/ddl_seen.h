@@ -26,11 +26,7 @@ extern void ddl_seen_altered(const TableChange *change);
 /* Deletes the records of the foreign tables that the event sql_drop reports. */
 extern void ddl_seen_dropped(void);
 
-/* Records an IMPORT FOREIGN SCHEMA, and the ImportTargets that it leaves out. */
-extern void ddl_seen_left_out(const ImportForeignSchemaStmt *stmt, Catalog *catalog,
-							  List *left_out);
-
-/* Begins the records of the relations that it has created.  Does not open their lake tables. */
+/* Begins the records of the relations that IMPORT has created.  Opens no lake table. */
 extern void ddl_seen_imported(const List *relids);
 
 /* Returns the record of a table's columns, as they are in one of its bound definitions. */

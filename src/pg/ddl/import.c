@@ -26,7 +26,6 @@
 #include "pg/csv_json/text_format.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/ddl_directories.h"
-#include "pg/ddl/ddl_seen.h"
 #include "pg/ddl/import.h"
 #include "pg/ddl/import_default.h"
 #include "pg/ddl/table/ddl_definition.h"
@@ -640,14 +639,13 @@ add_target(void *arg)
 }
 
 List *
-lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
+import_statements(ImportForeignSchemaStmt *stmt, Oid server_oid, Catalog **opened, List **left_out)
 {
 	List	   *version;
 	const char *suffix = read_options(stmt, &version);
 	const ForeignServer *server = GetForeignServer(server_oid);
 	Import		import = {.is_limited = stmt->list_type == FDW_IMPORT_SCHEMA_LIMIT_TO};
 	List	   *targets = NIL;
-	List	   *left_out = NIL;
 	Catalog    *catalog;
 	CatalogEntry *tables;
 	size_t		count;
@@ -662,7 +660,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 
 		CHECK_FOR_INTERRUPTS();
 		if (target != NULL && !target->is_view && !is_wanted(target, stmt))
-			left_out = lappend(left_out, target);
+			*left_out = lappend(*left_out, target);
 		if (target == NULL || !is_wanted(target, stmt))
 			continue;
 		selector_protect_main("import", name_from_lake(tables[i].ident.name));
@@ -676,7 +674,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 			targets = lappend(targets, target);
 	}
 	import_each(catalog, targets, import_rehearse, add_target);
-	ddl_seen_left_out(stmt, catalog, left_out);
+	*opened = catalog;
 	if (suffix[0] != '\0')
 		limit_to_local_names(stmt, import.local_names);
 	return import.statements;

@@ -77,13 +77,11 @@ extern void import_columns(Oid relid);
 extern void import_layout(Oid relid);
 
 /*
- * ImportForeignSchema callback.  Returns a list of palloc'd CREATE FOREIGN
- * TABLE statements, and may extend stmt's LIMIT TO list.  A table that cannot be
- * loaded is skipped with a warning, unless that list names it.  An outage, bad
- * credentials and a missing namespace are errors.
+ * Returns the statements for an IMPORT FOREIGN SCHEMA.  Unless import_create() has issued it, sets
+ * the catalog, and appends the ImportTargets that LIMIT TO or EXCEPT leaves out.
  */
-extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
-									 Oid server_oid);
+extern List *import_statements(ImportForeignSchemaStmt *stmt, Oid server_oid, Catalog **opened,
+							   List **left_out);
 
 /*
  * Returns the SQL definition of a column for a field, and sets *name to its

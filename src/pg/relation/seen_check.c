@@ -180,7 +180,7 @@ check_names(Oid relid, const LakeTableOptions *options, const LakeTable *table,
 	return true;
 }
 
-/* Checks a foreign table that names a UUID.  Returns whether check_names() must check it instead. */
+/* Checks a foreign table that names a UUID.  Returns true if it needs check_names() instead. */
 static bool
 check_uuid(Oid relid, const LakeTableOptions *options, const LakeTable *table)
 {

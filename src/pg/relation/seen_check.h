@@ -21,8 +21,8 @@ extern bool seen_as_other_table(Oid relid, const LakeTableOptions *options, cons
 extern void seen_check_table(Oid relid, const LakeTableOptions *options, const LakeTable *table);
 
 /*
- * Likewise during ALTER TABLE, given the options and the record from before the command.  "keys" has
- * the ColumnKeys of the columns that the command has neither dropped nor bound anew.
+ * Likewise during ALTER TABLE, given the options and the record from before the command.  "keys"
+ * has the ColumnKeys of the columns that the command has neither dropped nor bound anew.
  */
 extern void seen_check_altered(Oid relid, const LakeTableOptions *options, const LakeTable *table,
 							   const SeenColumns *seen, const List *keys);

@@ -40,7 +40,7 @@ extern void row_check_update(EState *estate, ResultRelInfo *result,
 extern void row_check_omitted(ModifyTableState *state, ResultRelInfo *result,
 							  const LakeRelation *relation);
 
-/* Sets the columns that another engine has dropped to NULL, if a new row has only their defaults. */
+/* Discards a new row's defaults for the columns that another engine has dropped. */
 extern void row_discard_lost_defaults(ModifyTableState *state, ResultRelInfo *result,
 									  const LakeRelation *relation, TupleTableSlot *slot);
 
