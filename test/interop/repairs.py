@@ -293,7 +293,9 @@ def open_writer(stack, engine, directory):
         return repair_writers.PyIceberg(catalog, "file://" + directory)
     uri = REST_URI or stack.enter_context(rest_scenario.serve("lake"))
     login = None if REST_URI else (rest_scenario.ROLE, rest_scenario.PASSWORD)
-    catalog = load_catalog("lake", uri=uri, **({"credential": ":".join(login)} if login else {}))
+    options = {"credential": ":".join(login)} if login else {
+        "s3.endpoint": os.environ["AWS_ENDPOINT_URL"], "s3.region": "us-east-1"}
+    catalog = load_catalog("lake", uri=uri, **options)
     catalog.create_namespace_if_not_exists(NAMESPACE)
     if engine == "pyiceberg":
         return repair_writers.PyIceberg(catalog)
