@@ -87,11 +87,11 @@ COPY nested (id) FROM stdin;
 4
 \.
 SELECT id FROM nested ORDER BY 1;
-\set VERBOSITY terse
 CREATE TABLE delta_engine (id int, unit text) USING delta WITH (server = 'lake', "delta.columnMapping.mode" = 'name');
 SELECT option_value AS location FROM pg_foreign_table, pg_options_to_table(ftoptions)
 WHERE ftrelid = 'delta_engine'::regclass AND option_name = 'location' \gset
 CREATE FOREIGN TABLE delta () SERVER lake OPTIONS (format 'delta', location :'location');
 ALTER TABLE delta_engine DROP unit;
 SELECT _change_type FROM lake.changes(NULL::delta, identifier_columns => '{unit}');
+SELECT :'LAST_ERROR_MESSAGE' LIKE '%does not exist in the lake table' AS blames_the_lake;
 DROP SCHEMA lost_column CASCADE;

@@ -278,7 +278,10 @@ mark_log(PendingTable *table, Oid relid)
 {
 	const MirrorWriter *writer = mirror_writer_of(relid);
 
-	/* The transaction that has ended a mirror can add rows of its own to the last refresh. */
+	/*
+	 * The transaction that has ended a mirror can add rows of its own to the
+	 * last refresh.
+	 */
 	if (writer == NULL && table->replica_mark.key != NULL && !is_mirror(relid))
 		table->replica_mark = (KeyValue) {NULL};
 	if (writer == NULL)

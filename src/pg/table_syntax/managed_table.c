@@ -168,9 +168,10 @@ leave_behind(const Followed *followed)
 
 	if (followed->schema == NULL || !followed->options.is_managed || !extension_is_supported())
 		return;
-	table.place = (SeenPlace) {
+	table.place = (SeenPlace)
+	{
 		.server = followed->server->servername, .schema = followed->schema,
-		.ident = options_ident(&followed->options)
+			.ident = options_ident(&followed->options)
 	};
 	seen_tables_store(&table);
 }

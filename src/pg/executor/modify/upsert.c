@@ -732,7 +732,7 @@ add_column(Upsert *upsert, const LakeColumn *column)
 {
 	ColumnConverter *converter = !upsert->needs_rows ? NULL :
 		column_converter_create(CurrentMemoryContext, column->field->type, column->type_oid,
-								column->typmod, column->name);
+							column->typmod, column->name);
 
 	if (converter != NULL && relation_has_unchecked_domains(upsert->key->relation) &&
 		shows_old_value(upsert, column->attnum))

@@ -49,7 +49,8 @@ typedef struct SchemaSync
 	bool		is_requested;	/* has lake.sync_table() named the table? */
 	bool		defines_table;	/* is it managed, and shares its schema? */
 	bool		needs_change;
-	const SeenColumns *new_record;	/* set by a trial if the stored one differs */
+	const SeenColumns *new_record;	/* set by a trial if the stored one
+									 * differs */
 	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
 	const char *uuid;			/* of the lake table, or "" */
@@ -434,7 +435,10 @@ open_table(SchemaSync *sync)
 	sync->columns = change->after.columns;
 	sync->column_count = change->column_count;
 
-	/* A managed table that opens with another UUID comes from a schema-only dump. */
+	/*
+	 * A managed table that opens with another UUID comes from a schema-only
+	 * dump.
+	 */
 	sync->is_replaced = sync->scope->ids == FIELD_IDS_STALE && sync->scope->table->uuid != NULL &&
 		!managed_is_recorded(&change->after.parsed);
 	sync->uuid = pstrdup(sync->scope->table->uuid == NULL ? "" : sync->scope->table->uuid);
