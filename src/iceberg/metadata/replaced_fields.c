@@ -85,7 +85,7 @@ last_filled_id(const IcebergTable *table)
 
 /*
  * Maps the id of each linked field to its FieldFamily, and returns false if there are none.  Ids
- * ascend with time, so in their order a link's old field already has its family, or is the original.
+ * ascend with time, so in their order a link's old field has its family already, or is the first.
  */
 static bool
 find_families(LakeArena *arena, const IcebergTable *table, BytesMap *families)

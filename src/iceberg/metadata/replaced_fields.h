@@ -7,8 +7,8 @@
 #include "iceberg/metadata/iceberg_table.h"
 
 /*
- * Sets LakeField.replaced_ids for the columns of the current schema, in all schemas of a table whose
- * properties have been parsed.  Allocates in arena, and ignores malformed properties.
+ * Sets LakeField.replaced_ids for the columns of the current schema, in all schemas of a table
+ * whose properties have been parsed.  Allocates in arena, and ignores malformed properties.
  */
 extern void replaced_fields_mark(LakeArena *arena, IcebergTable *table);
 

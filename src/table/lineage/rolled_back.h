@@ -13,8 +13,8 @@
 extern void snapshot_index_mark_line(const SnapshotIndex *index, int64_t id, bool *marks);
 
 /*
- * Returns a flag for each snapshot of the index, in arena.  It is set if the snapshot log shows that
- * main has had the snapshot's changes, and main_id, which may be -1, lacks them.
+ * Returns a flag for each snapshot of the index, in arena.  It is set if the snapshot log shows
+ * that main has had the snapshot's changes, and main_id, which may be -1, lacks them.
  */
 extern bool *rolled_back_find(LakeArena *arena, const SnapshotIndex *index,
 							  const SnapshotLogEntry *log, size_t count, int64_t main_id);

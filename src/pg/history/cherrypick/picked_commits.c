@@ -7,6 +7,7 @@
 
 #include "pg/history/cherrypick/picked_commits.h"
 #include "pg/history/common/restore_rows.h"
+#include "pg/history/common/run_commits.h"
 #include "pg/history/merge/row_groups.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -16,7 +17,7 @@ picked_commits_unknown_reads(const LakeRelation *relation, const LineageStep *ru
 {
 	UnknownReads reads = UNKNOWN_READS_NONE;
 
-	foreach_ptr(const SnapshotInfo, info, restore_list_commits(relation, runs, count))
+	foreach_ptr(const SnapshotInfo, info, run_commits_list(relation, runs, count))
 		reads = Max(reads, repeated_items_classify(info));
 	return reads;
 }
@@ -44,7 +45,7 @@ exchanges_keys(const RowChange *change, const SnapshotInfo *info)
 bool
 picked_commits_may_change_keys(const RowChange *change, const LineageStep *runs, size_t count)
 {
-	List	   *commits = restore_list_commits(change->relation, runs, count);
+	List	   *commits = run_commits_list(change->relation, runs, count);
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake picked commit",
 											   ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(work);

@@ -58,10 +58,6 @@ extern ConflictAction restore_conflict_action(FunctionCallInfo fcinfo, int argum
 extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id,
 									 HistoryPeriod period);
 
-/* Returns the SnapshotInfos of count runs, oldest first.  A before_id of -1 is the empty table. */
-extern List *restore_list_commits(const LakeRelation *relation, const LineageStep *runs,
-								  size_t count);
-
 /* After a "rollback" or "revert", sends a notice if the table lacks columns of the snapshot. */
 extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id,
 										   const char *action);

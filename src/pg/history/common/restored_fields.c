@@ -9,8 +9,8 @@
 
 #include "miscadmin.h"
 
-#include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
+#include "pg/history/common/run_commits.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/lineage/revert_path.h"
@@ -83,8 +83,7 @@ UnseenFields
 unseen_fields_find(const LakeRelation *relation, const LineageStep *runs, size_t count)
 {
 	const LakeTable *table = relation->table;
-	List	   *commits = may_restore_fields(table) ?
-		restore_list_commits(relation, runs, count) : NIL;
+	List	   *commits = may_restore_fields(table) ? run_commits_list(relation, runs, count) : NIL;
 	UnseenFields unseen = {0};
 
 	for (int i = 0; i < table->schema->field_count; i++)
