@@ -26,6 +26,15 @@ SELECT s #>> '{summary, lakefdw.conflict-filters}' FROM jsonb_array_elements(met
 WHERE s -> 'summary' ? 'lakefdw.conflict-filters';
 \! cd "$HERE" && grep -rl 626f6240 n erased | sed 's/.*\././' | sort -u; grep -rl 626f624065 n erased
 
+-- Nor do they have long numbers.  The bounds are 4155000000 and 4155999999, and end with the type's range.
+CALL make('numbers', 'small int, phone bigint, code numeric(12)');
+INSERT INTO numbers VALUES (2147483000, 4155550123, 4155550123), (1, 1, 1);
+UPDATE numbers SET small = small WHERE phone = 4155550123;
+UPDATE numbers SET small = small WHERE code = 4155550123;
+UPDATE numbers SET phone = phone WHERE small = 2147483000;
+SELECT s #>> '{summary, lakefdw.conflict-filters}' FROM jsonb_array_elements(metadata('numbers') -> 'snapshots') s
+WHERE s -> 'summary' ? 'lakefdw.conflict-filters';
+
 -- The widened condition still finds a conflict, and tells most other values apart.
 CALL make('items', 'name text, amount int');
 INSERT INTO items VALUES ('first item', 1);

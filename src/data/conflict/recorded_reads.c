@@ -12,6 +12,7 @@
  *
  * A summary outlives the rows that its commit has erased, in earlier metadata files and in a Delta
  * log.  So only the start of a string is recorded, and its condition is widened to a range.
+ * The same goes for a long number that a condition names exactly, such as a telephone number.
  */
 #include <string.h>
 
@@ -26,6 +27,10 @@
 
 /* How many characters of a string, or bytes of a binary value, may be recorded */
 #define MAX_PREFIX	4
+
+/* A number from LONG_NUMBER on keeps only the leading digits that are less than PREFIX_NUMBER. */
+#define LONG_NUMBER		10000000
+#define PREFIX_NUMBER	10000
 
 static const char *const op_names[] = {
 	[PREDICATE_TRUE] = "true",[PREDICATE_FALSE] = "false",[PREDICATE_AND] = "and",[PREDICATE_OR] =
@@ -57,6 +62,37 @@ append_values(LakeBuffer *out, const Predicate *leaf, PredicateOp op, const Lake
 	buffer_append_byte(out, ']');
 }
 
+/* Returns a value of a leaf that selects by an exact number, unscaled, or else 0. */
+static LakeInt128
+exact_number(const Predicate *leaf, int index)
+{
+	if (leaf->op >= PREDICATE_LT && leaf->op <= PREDICATE_GE)
+		return 0;
+	if (leaf->type->kind == LAKE_DECIMAL)
+		return leaf->values[index].decimal;
+	return leaf->type->kind == LAKE_INT || leaf->type->kind == LAKE_LONG ?
+		leaf->values[index].i : 0;
+}
+
+/* Sets *limit to the least or the greatest number with the same leading digits as a long one. */
+static void
+widen_number(const LakeType *type, LakeInt128 number, bool is_upper, LakeValue *limit)
+{
+	LakeInt128	unit = 1;
+
+	while (number / unit >= PREFIX_NUMBER)
+		unit *= 10;
+	number = number / unit * unit + (is_upper ? unit - 1 : 0);
+	if (type->kind == LAKE_DECIMAL)
+		*limit = (LakeValue) {.decimal = number};
+	else
+	{
+		int64_t		greatest = type->kind == LAKE_INT ? INT32_MAX : INT64_MAX;
+
+		*limit = (LakeValue) {.i = number > greatest ? greatest : (int64_t) number};
+	}
+}
+
 /* May all values of a leaf be recorded in full? */
 static bool
 has_short_values(const Predicate *leaf)
@@ -66,7 +102,8 @@ has_short_values(const Predicate *leaf)
 		LakeBytes	value = leaf->values[i].bytes;
 
 		if ((leaf->type->kind == LAKE_STRING && text_code_points(value) > MAX_PREFIX) ||
-			(leaf->type->kind == LAKE_BINARY && value.len > MAX_PREFIX))
+			(leaf->type->kind == LAKE_BINARY && value.len > MAX_PREFIX) ||
+			exact_number(leaf, i) >= LONG_NUMBER)
 			return false;
 	}
 	return true;
@@ -76,10 +113,12 @@ has_short_values(const Predicate *leaf)
 static void
 append_limit(LakeBuffer *out, const Predicate *leaf, int index, bool is_upper, size_t max_size)
 {
+	LakeValue	value = leaf->values[index];
 	LakeValue	limit;
 
-	if (lake_value_truncate_bound(out->arena, leaf->type, &leaf->values[index], MAX_PREFIX,
-								  is_upper, &limit))
+	if (exact_number(leaf, index) >= LONG_NUMBER)
+		widen_number(leaf->type, exact_number(leaf, index), is_upper, &value);
+	if (lake_value_truncate_bound(out->arena, leaf->type, &value, MAX_PREFIX, is_upper, &limit))
 		append_values(out, leaf, is_upper ? PREDICATE_LE : PREDICATE_GE, &limit, 1, max_size);
 	else
 		buffer_append_text(out, "['true']");

@@ -285,7 +285,7 @@ write_last_changes(Mirror *mirror)
 				errmsg("cannot write the last changes to mirror \"%s\"",
 					   get_rel_name(mirror->target)),
 				errdetail_internal("%s", error_text(error)),
-				errhint("Call lake.refresh_mirrors(), and try again in READ COMMITTED.  To keep only the rows that the lake already has, call lake.abandon_mirror() instead."));
+				errhint("Remove the cause, call lake.refresh_mirrors(), and try again in READ COMMITTED.  To keep only the rows that the lake already has, call lake.abandon_mirror() instead."));
 	ereport(WARNING,
 			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
 }

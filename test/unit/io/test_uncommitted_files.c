@@ -288,7 +288,7 @@ permissions_follow_the_directory(LakeArena *arena)
 	CHECK_INT(status.st_mode & 0777, 0600);
 
 	/* Only root can give the directory to a group that it is not in. */
-	if (chown(s->lake, (uid_t) -1, getegid() + 1) != 0)
+	if (chown(s->lake, (uid_t) - 1, getegid() + 1) != 0)
 		return;
 	CHECK(chmod(s->lake, 0777) == 0);
 	lake_store_put(s->store, at(arena, s, "private"), bytes("1"));
