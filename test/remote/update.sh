@@ -34,9 +34,11 @@ if [ ! -d "$old" ]; then
 	git archive --prefix=old/ "$old" | tar -x -C "$LAKE_INSTALLATION"
 	old=$LAKE_INSTALLATION/old
 fi
+standard=gnu23
+[[ $OLD_VERSION != 0.[89].0 ]] || standard=gnu17
 make -s -j"$(nproc)" -C "$old" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" WERROR= \
 	BUILD=build PRECOMPILE=1 LAKE_ASSERTIONS= SERVER_CFLAGS_EXTRA= CFLAGS_EXTRA='-O0 -g0' \
-	CFLAGS='-O0 -std=gnu17 -fwrapv -fno-strict-aliasing' install >/dev/null ||
+	CFLAGS="-O0 -std=$standard -fwrapv -fno-strict-aliasing" install >/dev/null ||
 	die "could not build the old version"
 
 . test/interop/engines.sh
