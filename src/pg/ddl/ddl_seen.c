@@ -139,6 +139,9 @@ ddl_seen_check(const TableChange *change)
 {
 	List	   *keys = NIL;
 
+	/* The first update script alters tables before the records exist. */
+	if (!extension_is_supported())
+		return;
 	if (!has_schema(change) || ddl_is_following_lake() || chooses_table(change))
 		return;
 	for (int i = 0; i < change->column_count; i++)

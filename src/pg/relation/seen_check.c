@@ -215,7 +215,8 @@ seen_check_table(Oid relid, const LakeTableOptions *options, const LakeTable *ta
 	uint64		digest;
 	List	   *keys;
 
-	if (!check_uuid(relid, options, table))
+	/* The first update script opens tables before the records exist. */
+	if (!extension_is_supported() || !check_uuid(relid, options, table))
 		return;
 	digest = schema_digest(table);
 	if (checked->relid == relid && checked->digest == digest)
