@@ -108,7 +108,9 @@ def link(path, target):
 def link_root(table):
     """Makes the table's directory an alias of the warehouse."""
     table.name_data(table.root / victim.data.relative_to(WAREHOUSE))
-    shutil.copytree(table.root / "metadata", f"{WAREHOUSE}/metadata", dirs_exist_ok=True)
+    pathlib.Path(WAREHOUSE, "metadata").mkdir(exist_ok=True)
+    for file in (table.root / "metadata").iterdir():
+        shutil.copyfile(file, pathlib.Path(WAREHOUSE, "metadata", file.name))
     shutil.rmtree(table.root)
     link(table.root, WAREHOUSE)
 
@@ -119,7 +121,7 @@ FORGERIES = {
     "dots": lambda table: table.name_data(table.root / ".." / victim.data.relative_to(victim.root.parent)),
     "path_map": lambda table: table.name_data("/alias" / victim.data.relative_to(WAREHOUSE)),
     "manifest list": lambda table: replace(table.metadata(), table.manifest_list, victim.manifest_list),
-    "manifest": lambda table: shutil.copy(victim.manifest_list, table.manifest_list),
+    "manifest": lambda table: shutil.copyfile(victim.manifest_list, table.manifest_list),
     "linked data file": lambda table: link(table.data, victim.data),
     "linked manifest list": lambda table: link(table.manifest_list, victim.manifest_list),
     "linked root": link_root,
@@ -149,8 +151,8 @@ def check_commits():
         table = Table()
         snapshot = json.loads(table.metadata().read_text())["snapshots"][0]
         manifest, manifest_list = (path.with_name("z" + path.name[1:]) for path in (table.manifest, table.manifest_list))
-        shutil.copy(table.manifest, manifest)
-        shutil.copy(table.manifest_list, manifest_list)
+        shutil.copyfile(table.manifest, manifest)
+        shutil.copyfile(table.manifest_list, manifest_list)
         replace(manifest_list, table.manifest, manifest)
         table.manifest, table.manifest_list = manifest, manifest_list
         snapshot |= {"parent-snapshot-id": snapshot["snapshot-id"], "snapshot-id": 1, "sequence-number": 2,
@@ -161,7 +163,7 @@ def check_commits():
         return error or client.attempt(f"SELECT * FROM lake.at(NULL::{table.name}, 1)").error
 
     def name_loose_file(table):
-        table.name_data(shutil.copy(table.data, f"{WAREHOUSE}/loose.parquet"))
+        table.name_data(shutil.copyfile(table.data, f"{WAREHOUSE}/loose.parquet"))
         del table.updates[0]["snapshot"]["parent-snapshot-id"]
 
     def name_missing_file(table):
@@ -353,7 +355,7 @@ LATER_FILES = {
     "data file": lambda clone, source: clone.name_data(source.data),
     "path_map": lambda clone, source: clone.name_data("/alias" / source.data.relative_to(WAREHOUSE)),
     "manifest list": lambda clone, source: replace(clone.metadata(), clone.manifest_list, source.manifest_list),
-    "manifest": lambda clone, source: shutil.copy(source.manifest_list, clone.manifest_list),
+    "manifest": lambda clone, source: shutil.copyfile(source.manifest_list, clone.manifest_list),
     "linked data file": lambda clone, source: link(clone.data, source.data),
     "linked list": lambda clone, source: link(clone.manifest_list, source.manifest_list),
     "linked metadata": lambda clone, source: link(clone.metadata(), source.metadata()),
@@ -426,7 +428,7 @@ def check_borrowed_files():
     table = Table(managed=False)
     loose = pathlib.Path(WAREHOUSE, "loose")
     loose.mkdir()
-    shutil.copy(table.data, loose / "a.parquet")
+    shutil.copyfile(table.data, loose / "a.parquet")
     admin.run(f"SELECT lake.add_files('{table.name}', '{loose}')")
     admin.run("SELECT lake.unset_properties(%s, '{schema.name-mapping.default}')", table.name)
     check("borrowed files prevent a commit", "does not own" in str(table.commit()))
@@ -441,7 +443,7 @@ def check_widening():
     imports.mkdir()
     imports.chmod(0o777)
     for path in imports / "a.parquet", imports.with_name("top.parquet"):
-        shutil.copy(table.data, path)
+        shutil.copyfile(table.data, path)
     add = f"SELECT lake.add_files('{table.name}', '%s')"
     check_denied("importing as the table's owner", add % imports, client, "must be owner")
     admin.run(f"BEGIN; {insert}; {add % imports}; {add % (WAREHOUSE + '/top*.parquet')}; COMMIT")
@@ -477,7 +479,7 @@ def check_feigned_drop():
     current = table.metadata()
     metadata = json.loads(current.read_text())
     bait = current.with_name("00099" + current.name[5:])
-    shutil.copy(current, bait)
+    shutil.copyfile(current, bait)
     current.write_text(json.dumps(metadata | {"statistics": [{
         "snapshot-id": metadata["snapshots"][0]["snapshot-id"], "statistics-path": str(bait),
         "file-size-in-bytes": 9, "file-footer-size-in-bytes": 4, "blob-metadata": []}]}))
@@ -520,7 +522,7 @@ def check_nested_directories():
 def check_linked_recovery():
     table = Table()
     (table.root / "copy").mkdir()
-    copy = shutil.copy(table.metadata(), table.root / "copy")
+    copy = shutil.copyfile(table.metadata(), table.root / "copy" / table.metadata().name)
     client.run(f"DROP TABLE {table.name}")
     table.name_data(victim.data)
     check_denied("recovering from a subdirectory", f"""SELECT lake.register_table('lake', 'public.back', '{copy}');

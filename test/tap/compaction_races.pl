@@ -12,8 +12,8 @@ $ENV{LAKE_DIR} = PostgreSQL::Test::Utils::tempdir();
 system_or_bail('tar', '-xzf', "$support/races.tar.gz", '-C', $ENV{LAKE_DIR});
 
 my $node = write_node('compaction_races');
-$node->safe_psql('postgres', 'DROP EXTENSION lakefdw CASCADE;' .
-		slurp("$support/lake_tables.sql") . slurp("$support/races.sql"));
+$node->safe_psql('postgres', 'DROP EXTENSION lakefdw CASCADE');
+$node->safe_psql('postgres', slurp("$support/lake_tables.sql") . slurp("$support/races.sql"));
 my ($compactor, $other) = map { open_session($node) } 1 .. 2;
 my $all = q{options => '{"rewrite-all": true}'};
 

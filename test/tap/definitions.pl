@@ -231,15 +231,15 @@ foreach my $test ("v IS DISTINCT FROM 'b'", "NULLIF(v, 'b') IS NULL", "CASE v WH
 	my $constant = $test =~ s/\bv\b/'B'::varchar/r;
 	my $generated = $test =~ /json/ ? "v IS DISTINCT FROM 'b'" : $test;
 
-	like(messages("SET ROLE tenant;
+	unlike(messages("SET ROLE tenant;
 		CREATE TABLE lost.$name (v varchar CHECK (v = 'a' OR $test) CONSTRAINT kept CHECK (v = v),
 			d bool DEFAULT ($constant), g bool GENERATED ALWAYS AS (($generated) IS NULL OR v > '') STORED) USING iceberg;
 		INSERT INTO lost.$name VALUES ('A');
 		CREATE TRIGGER t AFTER INSERT ON lost.$name FOR EACH ROW WHEN ($when) EXECUTE FUNCTION pass();
 		DROP TABLE lost.$name; SELECT lake.undrop_table('lost.$name')"),
-		qr/WARNING.*d DEFAULT.*g GENERATED.*v_check CHECK.*CREATE TRIGGER t/s, "an undrop omits $test");
-	is(sql("SELECT v, g, conname FROM lost.$name t JOIN pg_constraint ON conrelid = t.tableoid"),
-		'A|t|kept', '... and restores the rest');
+		qr/WARNING|ERROR/, "an undrop restores $test");
+	is(sql("SELECT v, g, conname FROM lost.$name t JOIN pg_constraint ON conrelid = t.tableoid ORDER BY 3"),
+		"A|t|kept\nA|t|${name}_v_check", '... with the rest');
 }
 like(messages(q{
 	CREATE TABLE names (k int, v varchar) PARTITION BY LIST (k);

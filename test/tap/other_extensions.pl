@@ -195,8 +195,8 @@ sub schedule_sync
 	my ($example) = $page =~ /```sql\n([^`]*cron\.schedule[^`]*)```/;
 
 	query("CREATE SCHEMA shop;
-		CREATE FOREIGN TABLE shop.orders (id int) SERVER lake OPTIONS (create_if_missing 'true')");
-	query('DROP FOREIGN TABLE shop.orders');
+		CREATE FOREIGN TABLE public.orders (id int) SERVER lake OPTIONS (namespace 'shop', create_if_missing 'true')");
+	query('DROP FOREIGN TABLE public.orders');
 	query($example =~ s{'[*/\d ]+'}{'\@reboot'}r =~ s/'files'/'lake'/r);
 }
 
