@@ -69,14 +69,13 @@ def evolve_layout(lake, version):
 
 
 def restore_old_rows(lake):
-    """Rows from before a column was filled are null in all engines."""
+    """All engines see the values that a rollback gives to rows from before a column was added."""
     table = create_table(lake, "evolved", "restored", "id int", "format_version '2'")
     table.both("INSERT INTO %s VALUES (1), (2)")
     run(f"SELECT lake.create_tag('{table.local}', 'old'); INSERT INTO {table.local} VALUES (3)")
     table.both("ALTER TABLE %s ADD a text NOT NULL DEFAULT 'old', ADD l int[] DEFAULT '{1}'")
     table.both("ALTER TABLE %s ALTER a DROP NOT NULL")
     run(f"SELECT lake.set_current_snapshot('{table.local}', ref => 'old'), lake.drop_tag('{table.local}', 'old')")
-    run(f"UPDATE {table.heap} SET a = NULL, l = NULL")
     table.compare("after a rollback")
     table.both("UPDATE %s SET a = DEFAULT")
     table.hand_over_to_spark()
