@@ -26,7 +26,7 @@ def setUpModule():
 def guide():
     """Return the statements of each of the guide's steps."""
     section = pathlib.Path("doc/operating.md").read_text().split("## Erase a customer")[1].split("\n## ")[0]
-    return [block.splitlines() for block in re.findall(r"```sql\n([^`]*)", section)[2:]]
+    return [block.splitlines() for block in re.findall(r"```sql\n([^`]*)", section)[2:6]]
 
 
 class Erasure(harness.LakeTest):

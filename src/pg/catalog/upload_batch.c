@@ -104,6 +104,12 @@ upload_batch_add_shared(ObjectStore *store, const List *private_files)
 		upload_batch_flush();
 }
 
+bool
+upload_batch_is_pending(void)
+{
+	return file_count > 0;
+}
+
 void
 upload_batch_prepare_read(const char *location)
 {

@@ -20,6 +20,9 @@ extern void upload_batch_add_shared(ObjectStore *store, const List *private_file
 /* Makes all added files durable.  Throws the errors of writing. */
 extern void upload_batch_flush(void);
 
+/* Does any file wait for upload_batch_flush()? */
+extern bool upload_batch_is_pending(void);
+
 /* Calls upload_batch_flush() if the batch has this metadata file. */
 extern void upload_batch_prepare_read(const char *location);
 

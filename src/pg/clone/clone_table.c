@@ -595,7 +595,7 @@ clone_create(const CloneSource *selected, Oid schema, const char *name)
 				errdetail_internal("%s", trial.problem));
 	table = create_table_copy(relid, clone_options(&certain, relid), wanted->relation,
 							  &source.version);
-	recorded_settings_begin(relid);
+	recorded_settings_begin_clone(relid, wanted->relation, table);
 	relation_revoke_all(relid);
 	if (is_derived)
 		try_constraints(wanted, relid);
@@ -716,7 +716,7 @@ clone_reset(const Definition *clone, const Definition *source, const LakeSchema 
 	else
 		options = GetForeignTable(old->relid)->options;
 	table = create_table_copy(old->relid, options, source->relation, &head.version);
-	recorded_settings_begin(old->relid);
+	recorded_settings_begin_clone(old->relid, source->relation, table);
 	if (dropped == NULL)
 		past_definitions_forget(old->table->uuid);
 	CacheInvalidateRelcacheByRelid(old->relid);

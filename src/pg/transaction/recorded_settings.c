@@ -33,6 +33,7 @@
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/catalog/table_settings.h"
+#include "pg/catalog/upload_batch.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
 #include "pg/transaction/recorded_settings.h"
@@ -212,5 +213,17 @@ store_first(void *arg)
 void
 recorded_settings_begin(Oid relid)
 {
-	(void) lake_try(store_first, &relid);
+	/* Opening the table would upload the batch, and hide the errors of that. */
+	if (!upload_batch_is_pending())
+		(void) lake_try(store_first, &relid);
+}
+
+void
+recorded_settings_begin_clone(Oid relid, const LakeRelation *source, const LakeTable *table)
+{
+	LakeRelation clone = *source;
+
+	clone.relid = relid;
+	clone.key = lake_relation_key(relid);
+	recorded_settings_store(&clone, recorded_settings_of(&clone, table), NULL);
 }

@@ -25,8 +25,12 @@ extern void recorded_settings_update(const LakeRelation *relation);
 
 /*
  * Sets the option of a foreign table that this transaction has created or locked exclusively, if
- * its lake table can be read.  Does not lock the catalog entry.
+ * its lake table can be read without an upload.  Does not lock the catalog entry.
  */
 extern void recorded_settings_begin(Oid relid);
+
+/* Likewise for a clone of source, whose first version is given. */
+extern void recorded_settings_begin_clone(Oid relid, const LakeRelation *source,
+										  const LakeTable *table);
 
 #endif							/* LAKE_RECORDED_SETTINGS_H */
