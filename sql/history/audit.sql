@@ -158,7 +158,7 @@ RESET SESSION AUTHORIZATION;
 SELECT metadata_location AS original FROM lake.iceberg_tables
 WHERE (catalog_name, table_name) = ('audit', 'r') \gset
 \setenv ORIGINAL :original
-\! cp "${ORIGINAL#file://}" "$LAKE_WORK/audit/"
+\! cat "${ORIGINAL#file://}" >"$LAKE_WORK/audit/${ORIGINAL##*/}"
 SELECT :'warehouse' || substring(:'original' FROM '/[^/]*$') AS copy \gset
 CREATE FOREIGN TABLE copied (id int) SERVER audit OPTIONS (metadata_location :'copy');
 SELECT trail('copied');
