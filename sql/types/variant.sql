@@ -33,6 +33,11 @@ SELECT id FROM t WHERE v IS NULL;
 SELECT count(*) FROM t WHERE v IS NOT NULL;
 SELECT try(format('INSERT INTO t VALUES (0, %L)', v))
   FROM unnest(ARRAY[repeat('9', 39), '1e400', '1e-400', repeat('[', 1001) || repeat(']', 1001)]) v;
+-- Trailing zeros are dropped if they alone would prevent storing a number.
+BEGIN;
+INSERT INTO t VALUES (-1, '[1.0E-50, 1.0E-38, 99999999999999999999999999999999999999.00, 0.0E-40]');
+SELECT v FROM t WHERE id = -1;
+ROLLBACK;
 ALTER FOREIGN TABLE t ADD w jsonb OPTIONS (lake_type 'variant'), ADD d jsonb OPTIONS (lake_type 'variant') DEFAULT '[1]';
 UPDATE t SET id = 0 WHERE id = 3;
 SELECT * FROM t WHERE id = 0;

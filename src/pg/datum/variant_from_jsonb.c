@@ -2,8 +2,9 @@
  * Encoding of jsonb values as variants; to_jsonb.c decodes them.
  *
  * A number becomes the smallest integer or decimal that keeps its digits and
- * scale.  Beyond 38 digits it becomes a double, but only if that is read back
- * as the same number, so that every value read from a variant can be written.
+ * scale.  Beyond 38 digits it loses its trailing zeros.  If it is still too long,
+ * it becomes a double, but only if that is read back as the same number, so that
+ * every value read from a variant can be written.
  */
 #include "postgres.h"
 
@@ -90,14 +91,30 @@ narrowest_integer(int64 value)
 	return value == (int32) value ? PRIMITIVE_INT32 : PRIMITIVE_INT64;
 }
 
+/* Converts a number to a decimal with the same scale.  Returns false if it has too many digits. */
+static bool
+to_decimal(Numeric number, LakeInt128 *value, int *scale)
+{
+	*scale = DatumGetInt32(DirectFunctionCall1(numeric_scale, NumericGetDatum(number)));
+	return *scale <= DECIMAL_MAX_PRECISION &&
+		numeric_to_scaled(number, *scale, value) == VALUE_EXACT &&
+		decimal_fits(*value, DECIMAL_MAX_PRECISION);
+}
+
 static void
 put_number(VariantEncoder *encoder, Numeric number)
 {
-	int			scale = DatumGetInt32(DirectFunctionCall1(numeric_scale, NumericGetDatum(number)));
 	LakeInt128	value;
+	int			scale;
+	bool		is_decimal = to_decimal(number, &value, &scale);
 
-	if (scale > DECIMAL_MAX_PRECISION || numeric_to_scaled(number, scale, &value) != VALUE_EXACT ||
-		!decimal_fits(value, DECIMAL_MAX_PRECISION))
+	/* Trailing zeros are not part of the value, so they must not prevent storing it. */
+	if (!is_decimal)
+	{
+		number = DatumGetNumeric(DirectFunctionCall1(numeric_trim_scale, NumericGetDatum(number)));
+		is_decimal = to_decimal(number, &value, &scale);
+	}
+	if (!is_decimal)
 		put_double(encoder, number);
 	else if (scale == 0 && value == (int64) value)
 		variant_put_fixed(&encoder->builder, narrowest_integer((int64) value), &value);
