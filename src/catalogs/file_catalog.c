@@ -2,6 +2,7 @@
  * The file catalog: a warehouse directory in which namespaces and tables are
  * directories, and a table's newest metadata file is found by its name.
  */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -71,7 +72,9 @@ file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
 [[noreturn]] static void
 throw_invalid_name(const char *what, const char *name)
 {
-	lake_throw(LAKE_ERROR_INVALID, "invalid %s name \"%s\"", what, name);
+	lake_throw_hint(LAKE_ERROR_INVALID,
+					"A name cannot be empty, \".\" or \"..\", or contain a slash.",
+					"invalid %s name \"%s\"", what, name);
 }
 
 /* Is the name a single path component that stays within its parent? */
@@ -114,6 +117,20 @@ catalog_default_location(LakeArena *arena, const char *warehouse,
 	return location_join(arena,
 						 namespace_location(arena, warehouse, name_space),
 						 table);
+}
+
+char *
+catalog_safe_name(LakeArena *arena, const char *name)
+{
+	char	   *result = lake_strdup(arena, name);
+
+	/* Slashes stay, so that catalog_default_location() still rejects them. */
+	for (char *c = result; *c != '\0'; c++)
+	{
+		if ((unsigned char) *c < 0x80 && !isalnum((unsigned char) *c) && strchr("_./", *c) == NULL)
+			*c = '-';
+	}
+	return result;
 }
 
 /*

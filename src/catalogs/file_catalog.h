@@ -48,6 +48,12 @@ extern const char *catalog_default_location(LakeArena *arena,
 											const char *table);
 
 /*
+ * Replaces the characters of a name that have a meaning in URLs or patterns, for a directory that
+ * also gets a random suffix.  Engines disagree on whether locations are percent-encoded.
+ */
+extern char *catalog_safe_name(LakeArena *arena, const char *name);
+
+/*
  * Returns the directory of a table, which need not exist.  An existing
  * "<namespace>.db" directory is used if there is none without the suffix.
  * Throws INVALID for an invalid name.

@@ -223,10 +223,14 @@ default_location(Catalog *base, LakeArena *arena, TableIdent ident)
 	{
 		if (warehouse == NULL)
 			return NULL;
-		directory = location_join(arena, warehouse, lake_printf(arena, "%s.db", ident.name_space));
+		directory = location_join(arena, warehouse,
+								  lake_printf(arena, "%s.db",
+											  catalog_safe_name(arena, ident.name_space)));
 	}
 	random_fill(&suffix, sizeof suffix);
-	return location_join(arena, directory, lake_printf(arena, "%s-%016llx", ident.name, suffix));
+	return location_join(arena, directory,
+						 lake_printf(arena, "%s-%016llx", catalog_safe_name(arena, ident.name),
+									 suffix));
 }
 
 /* Looks first, so that using a namespace needs no permission to create it. */

@@ -186,8 +186,9 @@ hosted_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 	if (!pg_strong_random(&suffix, sizeof suffix))
 		elog(ERROR, "could not generate a random number");
 	return lake_printf(arena, "%s-%016llx",
-					   catalog_default_location(arena, warehouse, ident.name_space,
-												ident.name),
+					   catalog_default_location(arena, warehouse,
+												catalog_safe_name(arena, ident.name_space),
+												catalog_safe_name(arena, ident.name)),
 					   (unsigned long long) suffix);
 }
 

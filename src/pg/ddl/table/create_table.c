@@ -219,6 +219,7 @@ choose_location(Oid relid)
 	const char *schema = get_namespace_name(get_rel_namespace(relid));
 	LakeArena  *arena = lake_current_arena();
 	LakeServerOptions server;
+	const char *directory;
 	char		uuid[37];
 
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
@@ -235,11 +236,11 @@ choose_location(Oid relid)
 				errhint("Set the table's location option."));
 	create_table_check_names(server.oid, relation_owner(relid), schema, get_rel_name(relid));
 	random_uuid(uuid);
-	return name_from_lake(psprintf("%s-%s",
-								   catalog_default_location(arena, server.warehouse,
-															name_to_lake(schema),
-															name_to_lake(get_rel_name(relid))),
-								   strrchr(uuid, '-') + 1));
+	directory = catalog_default_location(arena, server.warehouse,
+										 catalog_safe_name(arena, name_to_lake(schema)),
+										 catalog_safe_name(arena,
+														   name_to_lake(get_rel_name(relid))));
+	return name_from_lake(psprintf("%s-%s", directory, strrchr(uuid, '-') + 1));
 }
 
 /* Replaces the creation options by the defaults of the others, and parses the result. */
