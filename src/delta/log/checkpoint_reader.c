@@ -154,9 +154,30 @@ append_primitive(LakeBuffer *out, Column column, uint32_t row)
 		buffer_append_text(out, "null");
 }
 
+static bool
+is_binary(const ParquetField *field)
+{
+	return field->shape == PARQUET_PRIMITIVE && field->logical != PARQUET_LOGICAL_STRING &&
+		field->logical != PARQUET_LOGICAL_DECIMAL &&
+		(field->physical == PARQUET_BYTE_ARRAY || field->physical == PARQUET_FIXED_LEN_BYTE_ARRAY);
+}
+
+/*
+ * Can a member of stats_parsed be written as JSON?  Bytes have no such form, and the bounds of a
+ * variant, which is not always annotated, have one that we do not produce.
+ */
+static bool
+has_json_form(Column column, uint32_t row)
+{
+	Column		metadata = child_named(column, "metadata");
+
+	return !is_binary(column.field) && (metadata.field == NULL || !is_binary(metadata.field)) &&
+		(column.field->logical != PARQUET_LOGICAL_STRING || text_is_valid(bytes_at(column, row)));
+}
+
 /* PARQUET_MAX_NESTING bounds the recursion. */
 static void
-append_value(LakeBuffer *out, Column column, uint32_t row)
+append_value(LakeBuffer *out, Column column, uint32_t row, bool is_statistics)
 {
 	const ParquetField *field = column.field;
 	const char *separator = "";
@@ -174,12 +195,13 @@ append_value(LakeBuffer *out, Column column, uint32_t row)
 	buffer_append_byte(out, field->shape == PARQUET_LIST ? '[' : '{');
 	for (int i = 0; field->shape == PARQUET_STRUCT && i < field->child_count; i++)
 	{
-		if (!has_value(child_at(column, i), row))
+		if (!has_value(child_at(column, i), row) ||
+			(is_statistics && !has_json_form(child_at(column, i), row)))
 			continue;
 		buffer_append_text(out, separator);
 		buffer_append_quoted(out, text_as_bytes(field->children[i]->name));
 		buffer_append_byte(out, ':');
-		append_value(out, child_at(column, i), row);
+		append_value(out, child_at(column, i), row, is_statistics);
 		separator = ",";
 	}
 	for (uint32_t i = field->shape == PARQUET_STRUCT ? 0 : column.vector->offsets[row];
@@ -191,7 +213,7 @@ append_value(LakeBuffer *out, Column column, uint32_t row)
 			buffer_append_quoted(out, bytes_at(child_at(column, 0), i));
 			buffer_append_byte(out, ':');
 		}
-		append_value(out, child_at(column, field->child_count - 1), i);
+		append_value(out, child_at(column, field->child_count - 1), i, is_statistics);
 		separator = ",";
 	}
 	buffer_append_byte(out, field->shape == PARQUET_LIST ? ']' : '}');
@@ -205,7 +227,7 @@ json_at(LakeArena *arena, Column column, uint32_t row)
 	if (!has_value(column, row))
 		return (LakeBytes) {0};
 	buffer_init(&out, arena);
-	append_value(&out, column, row);
+	append_value(&out, column, row, strcmp(column.field->name, "stats_parsed") == 0);
 	return (LakeBytes) {out.data, out.len};
 }
 

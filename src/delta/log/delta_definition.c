@@ -296,27 +296,79 @@ definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata)
 
 /* ---- values ---- */
 
+#define SPACES " \t\n\r\f\v"
+
+/* Returns the length of a unit in microseconds, or 0.  Delta allows no months or years. */
+static int64_t
+find_unit(const char *word, size_t len)
+{
+	static const struct
+	{
+		const char *name;
+		int64_t		micros;
+	}			units[] = {
+		{"microsecond", 1}, {"millisecond", 1000}, {"second", 1000000}, {"minute", 60000000},
+		{"hour", MICROS_PER_DAY / 24}, {"day", MICROS_PER_DAY}, {"week", 7 * MICROS_PER_DAY}
+	};
+
+	len -= len > 0 && (word[len - 1] | 0x20) == 's';
+	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+	{
+		if (strlen(units[i].name) == len && strncasecmp(word, units[i].name, len) == 0)
+			return units[i].micros;
+	}
+	return 0;
+}
+
+/* Adds a term such as "2 days" or "-1.5 seconds" to *total.  Returns its end, or NULL. */
+static const char *
+add_interval_term(const char *text, int64_t *total)
+{
+	bool		is_negative = *text == '-';
+	int64_t		count = 0;
+	int64_t		fraction = 0;
+	int64_t		unit;
+	const char *start;
+	size_t		len;
+
+	text += *text == '-' || *text == '+';
+	start = text += strspn(text, SPACES);
+	for (; *text >= '0' && *text <= '9'; text++)
+	{
+		if (ckd_mul(&count, count, 10) || ckd_add(&count, count, *text - '0'))
+			return NULL;
+	}
+	if (*text == '.')
+	{
+		for (int64_t weight = 100000; *++text >= '0' && *text <= '9'; weight /= 10)
+			fraction += (*text - '0') * weight;
+	}
+	if (text - start == (*start == '.') || strspn(text, SPACES) == 0)
+		return NULL;
+	text += strspn(text, SPACES);
+	len = strcspn(text, SPACES);
+	unit = find_unit(text, len);
+
+	/* Only seconds can have a fraction. */
+	if (unit == 0 || (fraction != 0 && unit != 1000000) || ckd_mul(&count, count, unit) ||
+		ckd_add(&count, count, fraction) || ckd_add(total, *total, is_negative ? -count : count))
+		return NULL;
+	return text + len + strspn(text + len, SPACES);
+}
+
+/* This is the grammar of Spark's calendar intervals. */
 int64_t
 delta_parse_interval(const char *text)
 {
-	static const char *const units[] = {"second", "minute", "hour", "day", "week"};
-	static const int64_t lengths[] = {1000, 60000, 3600000, 86400000, 604800000};
-	int			count;
-	char		unit[10];
-	int			end = 0;
+	int64_t		micros = 0;
 
-	if (strncmp(text, "interval ", 9) == 0 || strncmp(text, "INTERVAL ", 9) == 0)
-		text += 9;
-	if (sscanf(text, "%9d %9s%n", &count, unit, &end) != 2 || text[end] != '\0' || count < 0)
-		return -1;
-	if ((unit[strlen(unit) - 1] | 0x20) == 's')
-		unit[strlen(unit) - 1] = '\0';
-	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-	{
-		if (text_equal_ignore_case(unit, units[i]))
-			return count * lengths[i];
-	}
-	return -1;
+	text += strspn(text, SPACES);
+	if (strncasecmp(text, "interval ", 9) == 0)
+		text += 9 + strspn(text + 9, SPACES);
+	do
+		text = add_interval_term(text, &micros);
+	while (text != NULL && *text != '\0');
+	return text == NULL || micros < 0 ? -1 : micros / 1000;
 }
 
 bool

@@ -16,6 +16,9 @@
 #define DELTA_VECTORS_PROPERTY "delta.enableDeletionVectors"
 #define DELTA_SHREDDING_PROPERTY "delta.enableVariantShredding"
 #define DELTA_MAPPING_PROPERTY "delta.columnMapping.mode"
+#define DELTA_CODEC_PROPERTY "delta.parquet.compression.codec"
+#define DELTA_JSON_STATS_PROPERTY "delta.checkpoint.writeStatsAsJson"
+#define DELTA_STRUCT_STATS_PROPERTY "delta.checkpoint.writeStatsAsStruct"
 
 typedef struct DeltaProtocol
 {
@@ -91,7 +94,7 @@ extern uint64_t definition_write_rules(const DeltaDefinition *definition);
 extern LakeValue *definition_parse_partition(const DeltaDefinition *definition, LakeArena *arena,
 											 LakeBytes json);
 
-/* Converts a property such as "interval 7 days" to milliseconds.  Returns -1 on failure. */
+/* Converts a property such as "interval 1 week 2 days" to milliseconds, or returns -1. */
 extern int64_t delta_parse_interval(const char *text);
 
 /* Converts a partition value or a bound, like hive_parse_value(). */

@@ -92,8 +92,8 @@ widen_bound(const DeltaDefinition *definition, LakeArena *scratch, int column, b
 	}
 }
 
-static bool
-parse_bound(LakeArena *scratch, const LakeType *type, LakeBytes token, LakeValue *value)
+bool
+stats_parse_bound(LakeArena *scratch, const LakeType *type, LakeBytes token, LakeValue *value)
 {
 	if (type->kind == LAKE_LONG)
 		return json_scan_int64(token, &value->i);
@@ -125,7 +125,7 @@ pack_statistics(const DeltaDefinition *definition, LakeArena *scratch, Statistic
 		if (type == NULL || value_form(type) == VALUE_NONE)
 			continue;
 		if (kind == STATISTIC_NULLS ? !json_scan_int64(token, &value.i) || value.i < 0 :
-			!parse_bound(scratch, type, token, &value) ||
+			!stats_parse_bound(scratch, type, token, &value) ||
 			!widen_bound(definition, scratch, column, kind == STATISTIC_UPPER, &value))
 			continue;
 		if (kind != STATISTIC_NULLS)

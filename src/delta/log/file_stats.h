@@ -32,4 +32,8 @@ extern int64_t stats_row_count(LakeBytes json);
 /* Fills in count consecutive columns from the packed statistics, which they borrow from. */
 extern void stats_unpack(LakeBytes packed, int first, int count, PackedColumn *columns);
 
+/* Converts a JSON value in statistics, without widening it.  Returns false if it is not valid. */
+extern bool stats_parse_bound(LakeArena *scratch, const LakeType *type, LakeBytes token,
+							  LakeValue *value);
+
 #endif							/* LAKE_FILE_STATS_H */

@@ -6,6 +6,7 @@
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"
+#include "delta/log/file_stats.h"
 #include "delta/log/log_action.h"
 #include "delta/log/log_listing.h"
 #include "io/file.h"
@@ -182,7 +183,21 @@ append_member(LakeBuffer *out, const char *key, LakeBytes json)
 }
 
 /* Appends the JSON object of an action, without its key. */
+/* Of statistics that are not valid UTF-8, which other engines reject, only the row count stays. */
 static void
+append_stats(LakeBuffer *out, LakeBytes stats)
+{
+	if (text_is_valid(stats))
+	{
+		buffer_append_text(out, ",\"stats\":");
+		buffer_append_quoted(out, stats);
+	}
+	else if (stats_row_count(stats) >= 0)
+		buffer_printf(out, ",\"stats\":\"{\\\"numRecords\\\":%lld}\"",
+					  (long long) stats_row_count(stats));
+}
+
+void
 action_append_body(LakeBuffer *out, const DeltaAction *action)
 {
 	bool		is_add = action->kind == ACTION_ADD;
@@ -205,10 +220,7 @@ action_append_body(LakeBuffer *out, const DeltaAction *action)
 	if (!is_add && action->size >= 0 && action->partition.data != NULL)
 		buffer_append_text(out, ",\"extendedFileMetadata\":true");
 	if (action->stats.data != NULL)
-	{
-		buffer_append_text(out, ",\"stats\":");
-		buffer_append_quoted(out, action->stats);
-	}
+		append_stats(out, action->stats);
 	append_member(out, "deletionVector", action->vector);
 	append_member(out, "tags", action->tags);
 	append_member(out, "clusteringProvider", action->clustering);

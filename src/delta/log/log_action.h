@@ -89,6 +89,9 @@ extern DeltaAction action_copy(BytesPool *pool, const DeltaAction *action);
 /* Appends an action as one line of a commit. */
 extern void action_append(LakeBuffer *out, const DeltaAction *action);
 
+/* Appends only the object that has the action's members. */
+extern void action_append_body(LakeBuffer *out, const DeltaAction *action);
+
 /* Returns the location, in arena, that a URI in the log of a table refers to. */
 extern char *action_location(LakeArena *arena, const char *table_location, const char *uri);
 

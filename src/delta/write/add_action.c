@@ -216,22 +216,34 @@ append_column(LakeArena *scratch, const LakeField *field, const ColumnMetrics *m
 	buffer_printf(&objects[2], "%lld", (long long) metrics->null_count);
 }
 
-static LakeBytes
-stats_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *definition,
-		   const WrittenFile *file)
+const bool *
+indexed_columns(LakeArena *arena, const DeltaDefinition *definition)
 {
-	const LakeSchema *schema = &definition->schema->physical;
+	int			count = definition->schema->physical.field_count;
 	int64_t		left = definition_number(definition, "delta.dataSkippingNumIndexedCols",
 										 DEFAULT_INDEXED_COLUMNS);
 	const char *setting = properties_get(definition->configuration,
 										 "delta.dataSkippingNumIndexedCols");
-	LakeBuffer	objects[3];
+	bool	   *is_indexed = lake_alloc_array(arena, (size_t) count, sizeof *is_indexed);
 
 	/* Chosen columns and clustering columns can be anywhere in the schema. */
 	if ((setting != NULL && strcmp(setting, "-1") == 0) ||
 		properties_get(definition->configuration, "delta.dataSkippingStatsColumns") != NULL ||
 		properties_get(definition->protocol.writer_features, "clustering") != NULL)
-		left = schema->field_count;
+		left = count;
+	for (int i = 0; i < count; i++)
+		is_indexed[i] = !is_partition_column(definition, i) && left-- > 0;
+	return is_indexed;
+}
+
+static LakeBytes
+stats_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *definition,
+		   const WrittenFile *file)
+{
+	const LakeSchema *schema = &definition->schema->physical;
+	const bool *is_indexed = indexed_columns(scratch, definition);
+	LakeBuffer	objects[3];
+
 	for (int i = 0; i < 3; i++)
 	{
 		buffer_init(&objects[i], scratch);
@@ -241,8 +253,7 @@ stats_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *definiti
 	{
 		const ColumnMetrics *metrics = find_metrics(file, &schema->fields[i]);
 
-		if (!is_partition_column(definition, i) && left-- > 0 && metrics != NULL &&
-			metrics->null_count >= 0)
+		if (is_indexed[i] && metrics != NULL && metrics->null_count >= 0)
 			append_column(scratch, &schema->fields[i], metrics, objects);
 	}
 	return text_as_bytes(lake_printf(arena,

@@ -28,4 +28,7 @@ extern DeltaAction add_action_create(LakeArena *arena, const DeltaDefinition *de
 extern LakeBytes feed_actions_create(LakeArena *arena, const DeltaDefinition *definition,
 									 const char *table_location, const ChangeSet *changes);
 
+/* Returns an array, in arena, that says for each column whether files get statistics for it. */
+extern const bool *indexed_columns(LakeArena *arena, const DeltaDefinition *definition);
+
 #endif							/* LAKE_ADD_ACTION_H */

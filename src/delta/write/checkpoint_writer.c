@@ -13,13 +13,17 @@
 #include "base/text.h"
 #include "data/write/parquet_fields.h"
 #include "delta/log/delta_definition.h"
+#include "delta/log/file_stats.h"
 #include "delta/log/log_replay.h"
 #include "delta/write/checkpoint_writer.h"
+#include "delta/write/delta_options.h"
 #include "delta/write/delta_updates.h"
+#include "delta/write/parsed_stats.h"
 #include "io/uncommitted_files.h"
 #include "parquet/write/parquet_writer.h"
+#include "types/batch.h"
+#include "types/row_buffer.h"
 
-#define BATCH_ROWS 1024
 #define DEFAULT_RETENTION "interval 1 week"
 
 /* ---- the schema ---- */
@@ -74,130 +78,116 @@ NESTED(LAKE_STRUCT, FIELD("txn", txn_type), FIELD("add", add_type), FIELD("remov
 	   FIELD("metaData", metadata_type), FIELD("protocol", protocol_type),
 	   	FIELD("domainMetadata", domain_type));
 
-#define MAX_MEMBERS 16
+#define ADD_COLUMN 1			/* in row_type */
 
 /* ---- JSON to vectors ---- */
 
-typedef struct ColumnBuilder
-{
-	const LakeType *type;
-	LakeBuffer	nulls;
-	LakeBuffer	values;			/* or the offsets of a list or map */
-	struct ColumnBuilder *children;
-} ColumnBuilder;
+/* Appends a JSON value other than null to a vector of a primitive type. */
+typedef void (*AppendScalar) (LakeArena *scratch, VectorBuilder *builder, const LakeType *type,
+							  LakeBytes json);
+
+static void append_json(LakeArena *scratch, VectorBuilder *builder, const LakeType *type,
+						LakeBytes json, AppendScalar append_scalar);
 
 static void
-column_init(ColumnBuilder *column, LakeArena *arena, const LakeType *type)
+append_action_member(LakeArena *scratch, VectorBuilder *builder, const LakeType *type,
+					 LakeBytes json)
 {
-	static const uint32_t zero = 0;
+	LakeValue	value = {0};
 
-	column->type = type;
-	buffer_init(&column->nulls, arena);
-	buffer_init(&column->values, arena);
-	if (type->kind == LAKE_LIST || type->kind == LAKE_MAP)
-		buffer_append(&column->values, &zero, sizeof zero);
-	column->children = lake_alloc_array(arena, (size_t) type->field_count, sizeof *column);
-	for (int i = 0; i < type->field_count; i++)
-		column_init(&column->children[i], arena, type->fields[i].type);
+	if (type->kind == LAKE_BOOLEAN)
+		value.i = token_is(json, "true");
+	else if (type->kind != LAKE_STRING)
+		value.i = token_int64(json, "member of an action");
+	else if (token_is_string(json))
+		value.bytes = token_string(scratch, json, "member of an action");
+	else
+		value.bytes = json;
+	vector_append_value(builder, type, &value);
 }
 
-static void column_append(ColumnBuilder *column, LakeBytes json);
-
+/* A statistic that does not fit its type becomes NULL, which means that it is unknown. */
 static void
-append_struct(ColumnBuilder *column, LakeBytes json)
+append_statistic(LakeArena *scratch, VectorBuilder *builder, const LakeType *type, LakeBytes json)
 {
-	const LakeType *type = column->type;
-	LakeBytes	members[MAX_MEMBERS] = {0};
+	LakeValue	value = {0};
+
+	if (!stats_parse_bound(scratch, type, json, &value) ||
+		(type->kind == LAKE_STRING && !text_is_valid(value.bytes)))
+		value.is_null = true;
+	vector_append_value(builder, type, &value);
+}
+
+/* Appends a struct, and the values of its first count fields. */
+static void
+append_struct(LakeArena *scratch, VectorBuilder *builder, const LakeField *fields, int count,
+			  LakeBytes json, AppendScalar append_scalar)
+{
+	LakeBytes  *members = lake_alloc_array(scratch, (size_t) count, sizeof *members);
+	int			next = 0;
 	JsonScan	scan;
 	LakeBytes	key;
 	LakeBytes	value;
 
-	if (json.data != NULL)
+	/* The members are usually in the order of the fields, of which there can be many. */
+	for (json_scan_begin_object(&scan, json); json_scan_next_member(&scan, &key, &value);)
+	{
+		bool		is_found = false;
+
+		key = token_unescape(scratch, key);
+		for (int tried = 0; tried < count && !is_found; tried++)
+		{
+			is_found = token_is(key, fields[next].name);
+			if (is_found)
+				members[next] = value;
+			next = next + 1 == count ? 0 : next + 1;
+		}
+	}
+	vector_append_struct(builder);
+	for (int i = 0; i < count; i++)
+		append_json(scratch, vector_child(builder, i), fields[i].type, members[i], append_scalar);
+}
+
+/* Appends a list or a map of strings. */
+static void
+append_repeated(LakeArena *scratch, VectorBuilder *builder, const LakeType *type, LakeBytes json)
+{
+	uint32_t	count = 0;
+	JsonScan	scan;
+	LakeBytes	key;
+	LakeBytes	value;
+
+	if (type->kind == LAKE_LIST)
+	{
+		for (json_scan_begin(&scan, json); json_scan_next(&scan, &value); count++)
+			append_json(scratch, vector_child(builder, 0), &string, value, append_action_member);
+	}
+	else
+	{
 		json_scan_begin_object(&scan, json);
-	while (json.data != NULL && json_scan_next_member(&scan, &key, &value))
-	{
-		for (int i = 0; i < type->field_count; i++)
+		for (; json_scan_next_member(&scan, &key, &value); count++)
 		{
-			if (token_is(key, type->fields[i].name))
-				members[i] = value;
+			vector_append_bytes(vector_child(builder, 0), token_unescape(scratch, key));
+			append_json(scratch, vector_child(builder, 1), &string, value, append_action_member);
 		}
 	}
-	for (int i = 0; i < type->field_count; i++)
-		column_append(&column->children[i], members[i]);
+	vector_append_list(builder, count);
 }
 
+/* The data of json is NULL for an absent value. */
 static void
-append_repeated(ColumnBuilder *column, LakeBytes json)
+append_json(LakeArena *scratch, VectorBuilder *builder, const LakeType *type, LakeBytes json,
+			AppendScalar append_scalar)
 {
-	JsonScan	scan;
-	LakeBytes	key;
-	LakeBytes	value;
-	uint32_t	end;
-
-	if (json.data != NULL && column->type->kind == LAKE_LIST)
-	{
-		for (json_scan_begin(&scan, json); json_scan_next(&scan, &value);)
-			column_append(&column->children[0], value);
-	}
-	else if (json.data != NULL)
-	{
-		for (json_scan_begin_object(&scan, json); json_scan_next_member(&scan, &key, &value);)
-		{
-			column_append(&column->children[0], (LakeBytes) {key.data - 1, key.len + 2});
-			column_append(&column->children[1], value);
-		}
-	}
-	end = (uint32_t) column->children[0].nulls.len;
-	buffer_append(&column->values, &end, sizeof end);
-}
-
-/* json is borrowed until the batch is written.  Its data is NULL for an absent value. */
-static void
-column_append(ColumnBuilder *column, LakeBytes json)
-{
-	LakeTypeKind kind = column->type->kind;
-	int64_t		number;
-	int32_t		narrow;
-
-	if (json_scan_is_null(json))
-		json = (LakeBytes) {0};
-	buffer_append_byte(&column->nulls, json.data == NULL);
-	number = json.data != NULL && (kind == LAKE_INT || kind == LAKE_LONG) ?
-		token_int64(json, "member of an action") : 0;
-	narrow = (int32_t) number;
-	if (kind == LAKE_STRING && token_is_string(json))
-		json = token_string(column->values.arena, json, "member of an action");
-	if (kind == LAKE_STRUCT)
-		append_struct(column, json);
-	else if (kind == LAKE_LIST || kind == LAKE_MAP)
-		append_repeated(column, json);
-	else if (kind == LAKE_BOOLEAN)
-		buffer_append_byte(&column->values, token_is(json, "true"));
-	else if (kind == LAKE_INT)
-		buffer_append(&column->values, &narrow, sizeof narrow);
-	else if (kind == LAKE_LONG)
-		buffer_append(&column->values, &number, sizeof number);
+	if (json.data == NULL || json_scan_is_null(json) ||
+		(append_scalar == append_statistic && type->kind == LAKE_STRUCT && json.data[0] != '{'))
+		vector_append_null(builder);
+	else if (type->kind == LAKE_STRUCT)
+		append_struct(scratch, builder, type->fields, type->field_count, json, append_scalar);
+	else if (lake_type_is_nested(type))
+		append_repeated(scratch, builder, type, json);
 	else
-		buffer_append(&column->values, &json, sizeof json);
-}
-
-static LakeVector *
-column_finish(const ColumnBuilder *column, LakeArena *arena)
-{
-	LakeVector *vector = lake_alloc(arena, sizeof *vector);
-
-	vector->layout = lake_type_layout(column->type);
-	vector->count = (uint32_t) column->nulls.len;
-	vector->nulls = column->nulls.data;
-	if (lake_type_is_nested(column->type))
-		vector->offsets = (const uint32_t *) (void *) column->values.data;
-	else
-		vector->values = column->values.data;
-	vector->child_count = (uint32_t) column->type->field_count;
-	vector->children = lake_alloc_array(arena, vector->child_count, sizeof *vector->children);
-	for (uint32_t i = 0; i < vector->child_count; i++)
-		vector->children[i] = column_finish(&column->children[i], arena);
-	return vector;
+		append_scalar(scratch, builder, type, json);
 }
 
 /* ---- the file ---- */
@@ -205,9 +195,14 @@ column_finish(const ColumnBuilder *column, LakeArena *arena)
 typedef struct CheckpointWriter
 {
 	ActionVisitor base;
+	const DeltaDefinition *definition;
+	LakeSchema	schema;
+	/* The last members of "add", or NULL for those that it lacks */
+	const LakeType *stats_type;
+	const LakeType *partition_type;
 	ParquetWriter *parquet;
-	LakeArena  *batch;
-	ColumnBuilder root;
+	RowBuffer  *batch;
+	LakeArena  *scratch;
 	int64_t		expired_ms;		/* tombstones older than this are dropped */
 	int64_t		rows;
 	int64_t		files;
@@ -216,13 +211,39 @@ typedef struct CheckpointWriter
 static void
 flush_batch(CheckpointWriter *writer)
 {
-	const LakeVector *root = column_finish(&writer->root, writer->batch);
+	const LakeVector *const *columns;
+	uint32_t	count = row_buffer_batch(writer->batch, 0, &columns);
 
-	if (root->count > 0)
-		parquet_writer_write(writer->parquet, (const LakeVector *const *) root->children, NULL,
-			root->count);
-	lake_arena_reset(writer->batch);
-	column_init(&writer->root, writer->batch, &row_type);
+	if (count > 0)
+		parquet_writer_write(writer->parquet, columns, NULL, count);
+	row_buffer_reuse(writer->batch);
+}
+
+/* Appends an add action, whose body is json, with its parsed members. */
+static void
+append_add(CheckpointWriter *writer, VectorBuilder *builder, const DeltaAction *action,
+		   LakeBytes json)
+{
+	const LakeType *type = writer->schema.fields[ADD_COLUMN].type;
+	int			next = type->field_count - (writer->stats_type != NULL) -
+		(writer->partition_type != NULL);
+
+	append_struct(writer->scratch, builder, type->fields, next, json, append_action_member);
+	if (writer->stats_type != NULL)
+		append_json(writer->scratch, vector_child(builder, next++), writer->stats_type,
+					stats_row_count(action->stats) < 0 ? (LakeBytes) {0} : action->stats,
+					append_statistic);
+	if (writer->partition_type != NULL)
+	{
+		VectorBuilder *partition = vector_child(builder, next);
+		const LakeValue *values = definition_parse_partition(writer->definition, writer->scratch,
+															 action->partition);
+
+		vector_append_struct(partition);
+		for (int i = 0; i < writer->partition_type->field_count; i++)
+			vector_append_value(vector_child(partition, i), writer->partition_type->fields[i].type,
+								&values[i]);
+	}
 }
 
 static void
@@ -231,7 +252,7 @@ write_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *acti
 	CheckpointWriter *writer = (CheckpointWriter *) visitor;
 	DeltaAction row = *action;
 	LakeBytes	removed;
-	LakeBuffer	line;
+	LakeBuffer	body;
 
 	(void) scratch;
 	if ((action->kind == ACTION_REMOVE && action->time_ms < writer->expired_ms) ||
@@ -239,30 +260,85 @@ write_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *acti
 		 token_is(removed, "true")))
 		return;
 	row.changes_data = false;
-	buffer_init(&line, writer->batch);
-	action_append(&line, &row);
-	column_append(&writer->root, (LakeBytes) {line.data, line.len});
+	buffer_init(&body, writer->scratch);
+	action_append_body(&body, &row);
+	for (int i = 0; i < writer->schema.field_count; i++)
+	{
+		const LakeField *field = &writer->schema.fields[i];
+		VectorBuilder *builder = row_buffer_column(writer->batch, i);
+		LakeBytes	json = {body.data, body.len};
+
+		if (strcmp(field->name, action_names[action->kind]) != 0)
+			vector_append_null(builder);
+		else if (action->kind == ACTION_ADD)
+			append_add(writer, builder, action, json);
+		else
+			append_json(writer->scratch, builder, field->type, json, append_action_member);
+	}
+	row_buffer_end_row(writer->batch);
+	lake_arena_reset(writer->scratch);
 	writer->files += action->kind == ACTION_ADD;
-	if (++writer->rows % BATCH_ROWS == 0)
+	if (++writer->rows % BATCH_MAX_ROWS == 0)
 		flush_batch(writer);
+}
+
+/*
+ * Returns the type of "add" that the table's properties ask for.  Statistics are kept in at
+ * least one form, because a file with a deletion vector must have a row count.
+ */
+static const LakeType *
+choose_add_type(CheckpointWriter *writer, LakeArena *arena)
+{
+	const DeltaDefinition *definition = writer->definition;
+	const char *as_json = properties_get(definition->configuration, DELTA_JSON_STATS_PROPERTY);
+	LakeType   *type;
+
+	if (!definition_is_enabled(definition, DELTA_STRUCT_STATS_PROPERTY))
+		return &add_type;
+	writer->stats_type = parsed_stats_type(arena, definition);
+	writer->partition_type = parsed_partition_type(arena, definition);
+	type = lake_alloc(arena, sizeof *type);
+	type->kind = LAKE_STRUCT;
+	type->fields = lake_alloc_array(arena, (size_t) add_type.field_count + 2, sizeof(LakeField));
+	for (int i = 0; i < add_type.field_count; i++)
+	{
+		if (strcmp(add_type.fields[i].name, "stats") != 0 || as_json == NULL ||
+			!text_equal_ignore_case(as_json, "false"))
+			type->fields[type->field_count++] = add_type.fields[i];
+	}
+	type->fields[type->field_count++] = (LakeField) FIELD("stats_parsed", *writer->stats_type);
+	if (writer->partition_type != NULL)
+		type->fields[type->field_count++] =
+			(LakeField) FIELD("partitionValues_parsed", *writer->partition_type);
+	return type;
 }
 
 static void
 begin_file(CheckpointWriter *writer, LakeArena *arena, OutputFile *output)
 {
-	static const ParquetWriterOptions options = {
-		.codec = CODEC_SNAPPY, .level = CODEC_DEFAULT_LEVEL, .row_group_bytes = 32 << 20,
-		.page_bytes = 1 << 20, .page_rows = 20000, .dictionary_bytes = 64 << 10,
-		.created_by = "lakefdw version " LAKE_VERSION
-	};
+	ParquetWriterOptions *options = lake_alloc(arena, sizeof *options);
+	LakeType	row = row_type;
 	int			leaf_count;
-	const ParquetField *root = parquet_fields_create(arena, &row_type, &leaf_count);
+	const ParquetField *root;
 
+	*options = (ParquetWriterOptions)
+	{
+		.codec = delta_codec(writer->definition), .level = CODEC_DEFAULT_LEVEL,
+			.row_group_bytes = 32 << 20, .page_bytes = 1 << 20, .page_rows = 20000,
+			.dictionary_bytes = 64 << 10, .created_by = "lakefdw version " LAKE_VERSION,
+			.metadata_count = 1, .metadata = &delta_footer_entry
+	};
+	row.fields = lake_alloc_array(arena, (size_t) row.field_count, sizeof *row.fields);
+	memcpy(row.fields, row_type.fields, (size_t) row.field_count * sizeof *row.fields);
+	row.fields[ADD_COLUMN].type = choose_add_type(writer, arena);
+	root = parquet_fields_create(arena, &row, &leaf_count);
+	parquet_fields_keep_names(root, &row);
 	writer->parquet = parquet_writer_create(arena, output,
-		(const ParquetField *const *) root->children,
-											root->child_count, &options);
-	writer->batch = lake_arena_create(arena, "Delta checkpoint batch");
-	column_init(&writer->root, writer->batch, &row_type);
+											(const ParquetField *const *) root->children,
+											root->child_count, options);
+	writer->schema = (LakeSchema) {.field_count = row.field_count, .fields = row.fields};
+	writer->batch = row_buffer_create(arena, &writer->schema);
+	writer->scratch = lake_arena_create(arena, "Delta checkpoint row");
 }
 
 /* Failure is harmless, because readers list the log from an older hint. */
@@ -299,8 +375,8 @@ checkpoint_write(LakeArena *arena, ObjectStore *store, const char *table_locatio
 	replay_load(&replay, version);
 	if (replay.checkpoint != NULL && replay.checkpoint->version == version)
 		return;
-	retention = properties_get(definition_parse(arena, replay.protocol,
-		replay.metadata)->configuration,
+	writer.definition = definition_parse(arena, replay.protocol, replay.metadata);
+	retention = properties_get(writer.definition->configuration,
 							   "delta.deletedFileRetentionDuration");
 	retention_ms = delta_parse_interval(retention != NULL ? retention : DEFAULT_RETENTION);
 	writer.expired_ms = retention_ms < 0 ? INT64_MIN : lake_now_ms() - retention_ms;

@@ -10,6 +10,7 @@
 #include "base/json_writer.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "compute/field_term.h"
 #include "delta/write/delta_constraints.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
@@ -135,30 +136,27 @@ copy_ids(LakeField *fields, const LakeField *parsed, int count)
 
 /* ---- creation ---- */
 
-/* Returns the names in a comma-separated list, which may be quoted as SQL identifiers. */
+/* Returns the names of the columns in the option partition_by, which may be absent or empty. */
 static LakeJson *
 parse_partition_by(LakeArena *arena, const LakeSchema *schema, const char *text)
 {
 	LakeJson   *names = json_new_array(arena);
 	Properties *seen = properties_create(arena);
+	int			count = 0;
+	const LakeTerm *terms = text == NULL || text[0] == '\0' ? NULL :
+		lake_terms_parse(arena, schema, "partition_by", text, false, &count);
 
-	while (text != NULL && *(text += strspn(text, ", \t\n")) != '\0')
+	for (int i = 0; i < count; i++)
 	{
-		bool		is_quoted = *text == '"' && strchr(text + 1, '"') != NULL;
-		size_t		len = strcspn(text + is_quoted, is_quoted ? "\"" : ", \t\n");
-		const char *name = lake_strndup(arena, text + is_quoted, len);
-		const LakeField *field = lake_schema_find_name(schema, name);
+		const LakeField *field = terms[i].source;
 
-		if (field == NULL && !is_quoted && strchr(name, '(') != NULL)
+		if (terms[i].transform.kind != TRANSFORM_IDENTITY)
 			throw_unsupported("partition transforms");
-		if (field == NULL && !is_quoted)
-			field = lake_schema_find_name(schema, text_to_lower(arena, name));
-		if (field == NULL || value_form(field->type) == VALUE_NONE ||
+		if (lake_schema_find_name(schema, field->name) != field ||
 			properties_get(seen, field->name) != NULL)
-			lake_throw(LAKE_ERROR_INVALID, "invalid partition column \"%s\"", name);
+			lake_throw(LAKE_ERROR_INVALID, "invalid partition column \"%s\"", field->name);
 		properties_set(seen, field->name, "");
 		json_push_string(names, field->name);
-		text += len + 2 * is_quoted;
 	}
 	if (seen->count > 0 && seen->count == schema->field_count)
 		lake_throw(LAKE_ERROR_INVALID, "cannot partition a Delta table by all of its columns");

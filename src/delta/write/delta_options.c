@@ -32,9 +32,10 @@ knows_feature(const char *name)
 	static const char *const known[] = {
 		"appendOnly", "catalogManaged", "changeDataFeed", "checkConstraints",
 		"checkpointProtection", "clustering", "columnMapping", "deletionVectors", "domainMetadata",
-		"inCommitTimestamp", "invariants", "rowTracking", "timestampNtz", "typeWidening",
-		"typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", "variantShredding",
-		"variantShredding-preview", "variantType", "variantType-preview",
+		"inCommitTimestamp", "invariants", "materializePartitionColumns", "rowTracking",
+		"timestampNtz", "typeWidening", "typeWidening-preview", "v2Checkpoint",
+		"vacuumProtocolCheck", "variantShredding", "variantShredding-preview", "variantType",
+		"variantType-preview",
 
 		"allowColumnDefaults", "generatedColumns", "identityColumns"
 	};
@@ -82,6 +83,47 @@ delta_check_removal(const DeltaDefinition *definition)
 }
 
 /* ---- options ---- */
+
+/*
+ * Spark 3 refuses to read old dates and timestamps unless the footer tells their calendar, so
+ * compaction could make a table unreadable for it.  This is the first version that uses only the
+ * proleptic Gregorian one.
+ */
+const KeyValue delta_footer_entry = {"org.apache.spark.version", "3.1.0"};
+
+bool
+delta_find_codec(const char *name, LakeCodec *codec)
+{
+	/* Readers take the codec from the file, so the deprecated "lz4" can be its successor. */
+	static const struct
+	{
+		const char *name;
+		LakeCodec	codec;
+	}			codecs[] = {
+		{"uncompressed", CODEC_NONE}, {"none", CODEC_NONE}, {"snappy", CODEC_SNAPPY},
+		{"gzip", CODEC_GZIP}, {"lz4", CODEC_LZ4_RAW}, {"lz4_raw", CODEC_LZ4_RAW},
+		{"zstd", CODEC_ZSTD}
+	};
+
+	for (size_t i = 0; i < sizeof codecs / sizeof *codecs; i++)
+	{
+		if (text_equal_ignore_case(name, codecs[i].name))
+		{
+			*codec = codecs[i].codec;
+			return true;
+		}
+	}
+	return false;
+}
+
+LakeCodec
+delta_codec(const DeltaDefinition *definition)
+{
+	const char *name = properties_get(definition->configuration, DELTA_CODEC_PROPERTY);
+	LakeCodec	codec;
+
+	return name != NULL && delta_find_codec(name, &codec) ? codec : CODEC_SNAPPY;
+}
 
 /* Implements WriteOptions.locate, with Hive-style directories. */
 static const char *
@@ -191,7 +233,7 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 			.locate = locate,
 			.table_location = table->location,
 			.created_by = "lakefdw version " LAKE_VERSION,
-			.codec = CODEC_SNAPPY,
+			.codec = delta_codec(definition),
 			.level = CODEC_DEFAULT_LEVEL,
 			.row_group_bytes = 128 << 20,
 			.page_bytes = 1 << 20,
@@ -206,14 +248,7 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 			.has_limits = definition->schema->has_limits,
 			.check_partition = definition->spec.field_count > 0 ? partition_value_check : NULL
 	};
-
-	/*
-	 * Spark 3 refuses to read old dates and timestamps unless the footer
-	 * tells their calendar, so compaction could make a table unreadable for
-	 * it. This is the first version that uses only the proleptic Gregorian
-	 * one.
-	 */
-	options->footer_entry = (KeyValue) {"org.apache.spark.version", "3.1.0"};
+	options->footer_entry = delta_footer_entry;
 	set_columns(arena, definition, options);
 	set_features(arena, definition, options);
 	return options;

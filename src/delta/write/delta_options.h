@@ -18,4 +18,13 @@ extern void delta_check_removal(const DeltaDefinition *definition);
 /* TableFormat.write_options */
 extern const WriteOptions *delta_write_options(LakeArena *arena, const LakeTable *table);
 
+/* What the footer of each Parquet file must say */
+extern const KeyValue delta_footer_entry;
+
+/* Converts a value of DELTA_CODEC_PROPERTY.  Returns false if it is unknown. */
+extern bool delta_find_codec(const char *name, LakeCodec *codec);
+
+/* Returns the codec for new data files and checkpoints. */
+extern LakeCodec delta_codec(const DeltaDefinition *definition);
+
 #endif							/* LAKE_DELTA_OPTIONS_H */

@@ -115,7 +115,8 @@ delta_correct_property_name(const char *key)
 		"delta.deletedFileRetentionDuration", "delta.enableExpiredLogCleanup",
 		"delta.isolationLevel", "delta.logRetentionDuration", "delta.targetFileSize",
 		DELTA_FEED_PROPERTY, DELTA_MAPPING_PROPERTY, DELTA_SHREDDING_PROPERTY,
-		DELTA_VECTORS_PROPERTY
+		DELTA_VECTORS_PROPERTY, DELTA_CODEC_PROPERTY, DELTA_JSON_STATS_PROPERTY,
+		DELTA_STRUCT_STATS_PROPERTY
 	};
 	NearestName nearest = {key, PROPERTY_MAX_EDITS, NULL};
 
@@ -132,10 +133,15 @@ static bool
 is_valid_setting(const char *key, const char *value)
 {
 	int64_t		number;
+	LakeCodec	codec;
 
 	if (strcmp(key, "delta.appendOnly") == 0 || strcmp(key, DELTA_FEED_PROPERTY) == 0 ||
-		strcmp(key, DELTA_SHREDDING_PROPERTY) == 0 || strcmp(key, DELTA_VECTORS_PROPERTY) == 0)
+		strcmp(key, DELTA_SHREDDING_PROPERTY) == 0 || strcmp(key, DELTA_VECTORS_PROPERTY) == 0 ||
+		strcmp(key, DELTA_JSON_STATS_PROPERTY) == 0 ||
+		strcmp(key, DELTA_STRUCT_STATS_PROPERTY) == 0)
 		return value == NULL || is_one_of(value, "true", "false");
+	if (strcmp(key, DELTA_CODEC_PROPERTY) == 0)
+		return value == NULL || delta_find_codec(value, &codec);
 	if (strcmp(key, DELTA_MAPPING_PROPERTY) == 0)
 		return value == NULL || is_one_of(value, "name", "id");
 
@@ -154,7 +160,7 @@ is_valid_setting(const char *key, const char *value)
 		return value == NULL || delta_parse_interval(value) >= 0;
 
 	/*
-	 * All of these names have capitals, which SQL folds unless they are
+	 * Most of these names have capitals, which SQL folds unless they are
 	 * quoted.
 	 */
 	if (strpbrk(key, UPPER_CASE) == NULL)
