@@ -79,6 +79,25 @@ SELECT period, left(attempt(format('SELECT lake.set_properties(''codec'', %L)', 
 SELECT lake.set_properties('codec', '{"delta.deletedFileRetentionDuration": "1 day -24 hours", "delta.logRetentionDuration": "1 week -6 days"}');
 SELECT attempt($$SELECT lake.expire_snapshots('codec')$$), min(snapshot_id) FROM lake.snapshots('codec');
 
+-- After an erasure, the history is empty only when the log has lost the bounds of the erased rows.
+SELECT create_delta('erased', 'email text', '', '{}');
+INSERT INTO erased VALUES ('alice'), ('bob');
+DELETE FROM erased WHERE email < 'b';
+SET lakefdw.deletion_delay = 0;
+CREATE VIEW remains AS SELECT history_bytes > 0 AS has_history,
+  EXISTS (SELECT FROM pg_ls_dir(here('erased/_delta_log')) f
+          WHERE position('alice' IN pg_read_binary_file(here('erased/_delta_log/' || f))) > 0) AS has_value
+  FROM lake.table_health('erased');
+SELECT FROM lake.expire_snapshots('erased', now() + '1 min');
+SELECT FROM lake.process_deletions(:'name');
+TABLE remains;
+SELECT lake.set_properties('erased', '{"delta.checkpointInterval": "1", "delta.logRetentionDuration": "interval 0 seconds"}');
+SELECT lake.set_properties('erased', '{"erased": "true"}');
+SELECT FROM lake.expire_snapshots('erased', now() + '1 min');
+SELECT FROM lake.process_deletions(:'name');
+TABLE remains;
+RESET lakefdw.deletion_delay;
+
 -- A table's directory has no character with a meaning in URLs.
 CREATE SCHEMA "a#b";
 CREATE TABLE "a#b"."Order #1? 5%" (id int) USING iceberg WITH (server = 'delta_checkpoints');

@@ -478,8 +478,13 @@ storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	report_live(&reporter, reporter.table);
 	reporter.visitor = add_size;
 	reporter.arg = &usage.metadata_bytes;
-	report_log(&reporter, 0, INT64_MAX);
 	usage.first_kept = read_horizon(arena, store, reporter.table).first_kept;
+
+	/* The log of expired versions is history too, since it has the bounds of their files. */
+	if (with_history && usage.first_kept > 0)
+		report_log(&reporter, 0, usage.first_kept);
+	usage.history_bytes = usage.metadata_bytes;
+	report_log(&reporter, 0, INT64_MAX);
 	if (!with_history)
 		return usage;
 	reporter.arg = &usage.history_bytes;
