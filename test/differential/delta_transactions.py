@@ -28,6 +28,8 @@ class Generator(transactions.Generator):
                       "delta.dataSkippingNumIndexedCols": self.pick("0", "32", "32"),
                       "delta.enableChangeDataFeed": self.pick("true", "false"),
                       "delta.enableDeletionVectors": self.pick("true", "true", "false")}
+        if properties["delta.checkpointInterval"] == "1":
+            properties |= {"delta.checkpoint.writeStatsAsStruct": "true", "delta.checkpoint.writeStatsAsJson": "false"}
         return f"'{json.dumps(properties)}'"
 
     def create(self, table, server):

@@ -75,7 +75,8 @@ def query_deltalake(name, query):
 def write_types():
     declare("types", """id int, b bool, l bigint, f real, d float8, n numeric(9,2), w numeric(30,5), day date,
                         tz timestamptz, ts timestamp, "Ünï-code" text, bin bytea, a int[], s pair""",
-            """, properties '{"delta.checkpointInterval": "3"}'""")
+            """, properties '{"delta.checkpointInterval": "3", "delta.checkpoint.writeStatsAsStruct": "true",
+                             "delta.checkpoint.writeStatsAsJson": "false"}'""")
     change("types", """INSERT INTO types SELECT g, g % 2 = 0, g * 3000000000, g / 7.0, CASE g WHEN 5 THEN 'NaN' ELSE g / 3.0::float8 END,
                            g / 4.0, g * 1e20, date '2024-01-01' + g, '2024-01-01 00:00:00.000999Z'::timestamptz + g * interval '1 h',
                            '1960-01-01 00:00:00.5', repeat('é"', g), int4send(g), ARRAY[g, NULL], (g, 'x')::pair
@@ -93,10 +94,14 @@ def write_types():
 
 def write_partitions():
     declare("parts", "id int, s text, day date, tz timestamptz, ts timestamp, n numeric(5,2), b bool, d float8",
-            ", partition_by 's, day, tz, ts, n, b, d'")
+            """, partition_by 's, day, tz, ts, n, b, d',
+               properties '{"delta.checkpointInterval": "2", "delta.checkpoint.writeStatsAsStruct": "true"}'""")
     change("parts", """INSERT INTO parts VALUES (1, 'a b/%20:é', '2024-02-29', '2024-01-01 01:02:03.000004Z',
                            '1969-12-31 23:59:59.5', -1.5, true, 0.1), (2, NULL, NULL, NULL, NULL, NULL, NULL, NULL)""",
            "UPDATE parts SET s = '..' WHERE id = 2")
+    for test in "s = '..'", "day = '2024-02-29'", "n < 0", "ts < '1970-01-01'", "b", "d IS NULL":
+        rows = query_deltalake("parts", f"SELECT * FROM t WHERE {test}")
+        check_no_problem(test, difference(db, f"(SELECT * FROM parts WHERE {test})", rows))
 
 
 def write_spark_tables():
