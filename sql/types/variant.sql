@@ -38,6 +38,12 @@ BEGIN;
 INSERT INTO t VALUES (-1, '[1.0E-50, 1.0E-38, 99999999999999999999999999999999999999.00, 0.0E-40]');
 SELECT v FROM t WHERE id = -1;
 ROLLBACK;
+-- A conversion gives the new variant field no default, which the specification forbids.
+BEGIN;
+ALTER FOREIGN TABLE t ALTER v OPTIONS (DROP lake_type), ALTER v SET DEFAULT '{}';
+ALTER FOREIGN TABLE t ALTER v TYPE jsonb USING v || 'null';
+SELECT * FROM lake.schemas('t');
+ROLLBACK;
 ALTER FOREIGN TABLE t ADD w jsonb OPTIONS (lake_type 'variant'), ADD d jsonb OPTIONS (lake_type 'variant') DEFAULT '[1]';
 UPDATE t SET id = 0 WHERE id = 3;
 SELECT * FROM t WHERE id = 0;

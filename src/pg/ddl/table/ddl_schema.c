@@ -104,7 +104,9 @@ replace_field(const StructEdit *edit, int index, LakeField *field, const LakeFie
 		ddl_get_option(after->options, "lake_type") != NULL)
 		field->type = wanted->type;
 	field->initial_default = NULL;
-	field->write_default = wanted->write_default;
+
+	/* A variant cannot have a default. */
+	field->write_default = field->type == wanted->type ? wanted->write_default : NULL;
 }
 
 /* Gives a field the lake type of its retyped column. */
