@@ -160,6 +160,25 @@ COMMIT;
 \set VERBOSITY default
 SELECT id, ts FROM commit_time ORDER BY id;
 
+-- Before table version 8, a commit can complete behind a later one.  Hiding its file makes it pending.
+\! cp -a "$HERE/commit_time" "$HERE/late"
+CALL map('late');
+SELECT max(snapshot_id) AS earlier FROM lake.snapshots('late') \gset
+INSERT INTO late (id, ts) VALUES (100, 1);
+SELECT max(snapshot_id) AS late FROM lake.snapshots('late') \gset
+INSERT INTO late (id, ts) VALUES (101, 1);
+\setenv LATE :here/late/.hoodie/:late
+\! mv "$LATE.deltacommit" "$HERE/hidden"
+SELECT left(result(format('SELECT FROM lake.changes(NULL::late, %s)', :earlier)), 5), result(format('SELECT FROM lake.changes(NULL::late, %1$s, %1$s)', :earlier));
+\set VERBOSITY sqlstate
+BEGIN;
+SELECT id FROM late WHERE id >= 100;
+TRUNCATE late;
+\! mv "$HERE/hidden" "$LATE.deltacommit"
+COMMIT;
+\set VERBOSITY default
+SELECT ("row").id FROM lake.changes(NULL::late, :earlier) ORDER BY 1;
+
 -- A commit takes only one lock.
 CALL map('locked', 'id int', 'commit_time');
 ALTER FOREIGN TABLE locked OPTIONS (SET lock_provider 'filesystem');

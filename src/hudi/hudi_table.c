@@ -384,6 +384,7 @@ link_snapshots(Loader *loader)
 		base->id = strtoll(snapshot->commit->file_name, NULL, 10);
 		base->parent_id = i > 0 ? snapshot[-1].base.id : -1;
 		base->sequence_number = snapshot->commit->completed;
+		base->is_unsettled = snapshot->commit->instant > table->timeline->overtaken;
 		base->schema_id = schema->schema.id;
 		base->total_records = base->total_data_files = base->total_size = -1;
 		base->total_position_deletes = base->total_equality_deletes = -1;

@@ -155,23 +155,60 @@ first_written(const HudiAction *actions, int count)
 	return first;
 }
 
+/* Is it a file of a write that changes rows?  A clustering's inflight file is empty. */
+static bool
+is_pending_write(const HudiAction *action)
+{
+	const char *suffix = strchr(action->file_name, '.');
+
+	return strcmp(suffix, ".commit.requested") == 0 ||
+		strcmp(suffix, ".deltacommit.requested") == 0 ||
+		(strcmp(suffix, ".replacecommit.inflight") == 0 && action->file_size > 0);
+}
+
+/* Returns the oldest unfinished write that precedes a commit without a completion time, or NULL. */
+static const HudiAction *
+find_overtaken(const HudiAction *actions, int count)
+{
+	const HudiAction *pending = NULL;
+	int64_t		committed = HUDI_NO_INSTANT;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (is_commit(&actions[i]))
+		{
+			if (pending != NULL && strchr(actions[i].file_name, '_') == NULL)
+				return pending;
+			committed = actions[i].instant;
+		}
+		else if (pending == NULL && actions[i].instant != committed &&
+				 is_pending_write(&actions[i]))
+			pending = &actions[i];
+	}
+	return NULL;
+}
+
 const HudiTimeline *
 hudi_timeline_create(LakeArena *arena, const LakeListEntry *entries, size_t count)
 {
 	HudiTimeline *timeline = lake_alloc(arena, sizeof *timeline);
 	HudiAction *actions = lake_alloc_array(arena, count + 1, sizeof *actions);
 	HudiAction **commits = lake_alloc_array(arena, count + 1, sizeof *commits);
+	const HudiAction *overtaken;
 	int			found = 0;
 
 	for (size_t i = 0; i < count; i++)
 		found += parse_action(arena, &entries[i], &actions[found]);
 	lake_sort(actions, (size_t) found, sizeof *actions, compare_instants);
 	timeline->first_active = find_first_active(actions, found);
+	overtaken = find_overtaken(actions, found);
+	timeline->overtaken = overtaken == NULL ? INT64_MAX : overtaken->instant;
 	for (int i = 0; i < found; i++)
 	{
 		HudiAction *action = &actions[timeline->action_count];
 
-		if (actions[i].kind == NULL && actions[i].instant >= timeline->first_active)
+		if (actions[i].kind == NULL && actions[i].instant >= timeline->first_active &&
+			&actions[i] != overtaken)
 			continue;
 		*action = actions[i];
 		timeline->action_count++;

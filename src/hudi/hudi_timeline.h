@@ -27,8 +27,8 @@ typedef struct HudiAction
 typedef struct HudiTimeline
 {
 	/*
-	 * All completed actions, and pending ones before first_active, by
-	 * instant.
+	 * All completed actions, pending ones before first_active, and the
+	 * overtaken one, by instant.
 	 */
 	int			action_count;
 	HudiAction *actions;
@@ -39,6 +39,12 @@ typedef struct HudiTimeline
 
 	/* Earlier instants that are not listed have been archived. */
 	int64_t		first_active;
+
+	/*
+	 * The oldest pending write that would be ordered before a completed commit, or INT64_MAX.
+	 * That happens before table version 8, where commits are ordered by their start.
+	 */
+	int64_t		overtaken;
 } HudiTimeline;
 
 /*

@@ -368,6 +368,21 @@ hudi_commit_updates(const LakeCommit *commit)
 	return (const TableUpdates *) ((const HudiPublication *) commit)->updates;
 }
 
+/* Do two versions differ?  Before table version 8, a commit can appear behind the newest one. */
+static bool
+has_changed(const LakeTable *base, const LakeTable *head)
+{
+	const HudiTimeline *timeline = ((const HudiTable *) head)->timeline;
+
+	for (int i = 0; i < timeline->commit_count; i++)
+	{
+		if (hudi_timeline_find(((const HudiTable *) base)->timeline,
+							   timeline->commits[i]->instant) == NULL)
+			return true;
+	}
+	return current_id(head) != current_id(base);
+}
+
 /* As in a heap table with a primary key, rows that others add do not concern UPDATE or DELETE. */
 CommitAttempt
 hudi_commit_validate(LakeCommit *commit, const LakeTable *head)
@@ -376,7 +391,7 @@ hudi_commit_validate(LakeCommit *commit, const LakeTable *head)
 
 	for (int i = 0; i < changes->read_count; i++)
 	{
-		if (changes->reads[i].is_truncate && current_id(head) != changes->base_snapshot_id)
+		if (changes->reads[i].is_truncate && has_changed(changes->base_table, head))
 			return truncate_conflict;
 	}
 	return (CommitAttempt) {0};
@@ -472,9 +487,7 @@ revalidate(const HudiPublication *commit, const HudiTable *head)
 	const char **partitions = lake_alloc_array(commit->arena, updates->file_count,
 											   sizeof *partitions);
 
-	if (commit->options.changes->removes_all &&
-		(head->timeline->commit_count != commit->base->timeline->commit_count ||
-		 current_id(&head->base) != current_id(&commit->base->base)))
+	if (commit->options.changes->removes_all && has_changed(&commit->base->base, &head->base))
 		return truncate_conflict;
 	(void) hudi_layout_create(commit->arena, head);
 	for (size_t i = 0; i < updates->file_count; i++)

@@ -534,6 +534,7 @@ pending_changes(PendingTable *table)
 	changes = lake_alloc(builder.arena, sizeof *changes);
 	changes->base_snapshot_id = base == NULL ? -1 : base->id;
 	changes->base_sequence_number = base == NULL ? 0 : base->sequence_number;
+	changes->base_table = table->relation->table;
 	changes->removes_all = table->extent.is_truncated;
 	changes->intent = table->extent.intent;
 	pending_write_feed(table, changes);

@@ -133,7 +133,7 @@ validate_reads(PendingTable *table, int first_read, const PendingBase *from,
 	const TableFormat *format = onto->relation->table->format;
 	const LakeSnapshot *seen = from->relation->snapshot;
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	ChangeSet	changes = {.base_snapshot_id = -1};
+	ChangeSet	changes = {.base_snapshot_id = -1, .base_table = from->relation->table};
 	CommitOptions options = {.store = pending_store(table), .changes = &changes};
 	LakeCommit *new_previous = onto->commits == NIL ? NULL : llast(onto->commits);
 	LakeCommit *commit;

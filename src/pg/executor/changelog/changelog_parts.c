@@ -245,6 +245,14 @@ changelog_list_parts(const ChangeRequest *request)
 	if (relation->snapshot == NULL)
 		return NIL;
 
+	/* A reader that continues from here would never see the pending commit. */
+	if (relation->snapshot->is_unsettled)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("snapshot " INT64_FORMAT " of %s follows a commit that is still pending",
+					   relation->snapshot->id, relation->name),
+				errhint("End the range earlier, or wait until that commit has completed or been rolled back."));
+
 	/*
 	 * For net changes it only reveals mere compactions, which is not worth
 	 * reading segments.
