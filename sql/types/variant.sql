@@ -40,6 +40,7 @@ SELECT v FROM t WHERE id = -1;
 ROLLBACK;
 -- A conversion gives the new variant field no default, which the specification forbids.
 BEGIN;
+DROP VIEW differences;
 ALTER FOREIGN TABLE t ALTER v OPTIONS (DROP lake_type), ALTER v SET DEFAULT '{}';
 ALTER FOREIGN TABLE t ALTER v TYPE jsonb USING v || 'null';
 SELECT * FROM lake.schemas('t');
