@@ -513,11 +513,20 @@ azure_parse_list(LakeArena *arena, const HttpResponse *response)
 
 /* ---- block uploads ---- */
 
-/* All block IDs of a blob must have the same length. */
+/*
+ * Returns the ID of a block.  Azure stages blocks by blob name and ID, so each upload counts from
+ * a random number.  The length must never change: Azure refuses a block while the blob has others,
+ * even abandoned ones, whose IDs have another length.
+ */
 static const char *
-block_id(LakeArena *arena, int number)
+block_id(LakeArena *arena, const RemoteUpload *upload, int number)
 {
-	return digest_to_base64(arena, text_as_bytes(lake_printf(arena, "%06d", number)));
+	uint64_t	value = upload->nonce + (uint64_t) number;
+	uint8_t		id[6];
+
+	for (size_t i = 0; i < sizeof id; i++)
+		id[i] = (uint8_t) (value >> 8 * i);
+	return digest_to_base64(arena, (LakeBytes) {id, sizeof id});
 }
 
 /* Puts Block.  There is no abort; uncommitted blocks expire after a week. */
@@ -528,7 +537,8 @@ azure_put_part(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *uploa
 	HttpRequest request = blob_request(remote, arena, "PUT", upload->key);
 
 	request.url = url_add_query(arena, request.url, "comp", "block");
-	request.url = url_add_query(arena, request.url, "blockid", block_id(arena, part->number));
+	request.url = url_add_query(arena, request.url, "blockid",
+								block_id(arena, upload, part->number));
 	request.body = part->bytes;
 	return request;
 }
@@ -545,7 +555,7 @@ azure_complete_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload
 	buffer_init(&xml, arena);
 	buffer_append_text(&xml, "<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
 	for (int number = 1; number <= count; number++)
-		xml_append_element(&xml, "Latest", block_id(arena, number));
+		xml_append_element(&xml, "Latest", block_id(arena, upload, number));
 	buffer_append_text(&xml, "</BlockList>");
 	request.url = url_add_query(arena, request.url, "comp", "blocklist");
 	if (upload->if_absent)

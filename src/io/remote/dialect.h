@@ -40,6 +40,7 @@ typedef struct RemoteUpload
 {
 	const char *key;
 	const char *id;				/* from parse_upload, or NULL */
+	uint64_t	nonce;			/* random, for a service that gives no ID */
 	bool		if_absent;		/* fail rather than replace an object */
 } RemoteUpload;
 

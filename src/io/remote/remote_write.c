@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/random.h"
 #include "base/text.h"
 #include "io/cached_file.h"
 #include "io/remote/part_buffer.h"
@@ -296,6 +297,7 @@ begin_upload(RemoteOutput *output)
 	const RemoteDialect *dialect = call->dialect;
 
 	output->upload.if_absent = output->base.is_exclusive;
+	random_fill(&output->upload.nonce, sizeof output->upload.nonce);
 	if (dialect->begin_upload != NULL)
 	{
 		remote_call_start(call, dialect->begin_upload(call->session->bucket, scratch,
@@ -331,6 +333,7 @@ complete_upload(RemoteOutput *output)
 	LakeArena  *scratch = lake_arena_create(output->arena, "lake request");
 	RemoteCall *call = create_call(output, scratch);
 	ObjectHead	head;
+	bool		is_gone;
 	bool		was_completed;
 
 	remote_call_start(call, call->dialect->complete_upload(call->session->bucket, scratch,
@@ -342,7 +345,13 @@ complete_upload(RemoteOutput *output)
 		!output->base.is_exclusive &&
 		remote_fetch_head(output->base.backend, scratch, call->path, 1, &head) &&
 		head.status.size == output->base.size;
-	if (!was_completed)
+
+	/* In Azure, the upload that takes a name discards the parts of its rivals. */
+	is_gone = call->response->status == 400 && !call->response->is_ambiguous;
+	if (is_gone && output->base.is_exclusive &&
+		remote_fetch_head(output->base.backend, scratch, call->path, 1, &head))
+		output->base.is_preempted = true;
+	else if (!was_completed)
 		await_write(output, call);
 	lake_arena_destroy(scratch);
 }
