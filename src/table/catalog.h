@@ -312,6 +312,13 @@ typedef struct CatalogOps
 								const LakeTable *expected, bool purge, TableHandle *last);
 
 	/*
+	 * Optional: throw unless the host may delete the files of a table that it
+	 * has loaded and is about to drop.  root is the table's directory.
+	 */
+	void		(*check_purge) (Catalog *catalog, LakeArena *arena, TableIdent ident,
+								const char *root);
+
+	/*
 	 * Rename an entry, leaving its files in place.  Return CATALOG_GONE if it
 	 * does not exist, or CATALOG_STALE if the new name is taken.
 	 */

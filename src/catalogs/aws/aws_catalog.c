@@ -364,6 +364,20 @@ drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *e
 	return result;
 }
 
+/* Reads and commits follow a link, but a drop removes only the link. */
+static void
+check_purge(Catalog *base, LakeArena *arena, TableIdent ident, const char *root)
+{
+	AwsTable	table;
+
+	(void) root;
+	if (get_table((AwsCatalog *) base, arena, ident, &table) && table.is_link)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Drop it without purge, or purge the table in the catalog that owns it.",
+						"cannot purge \"%s.%s\" in %s because it is only a link to another table",
+						ident.name_space, ident.name, base->description);
+}
+
 static CommitResult
 rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 {
@@ -403,6 +417,7 @@ aws_catalog_create(LakeArena *arena, const AwsCatalogDialect *dialect,
 		.create_table = create_table,
 		.undo_create = undo_create,
 		.drop_table = drop_table,
+		.check_purge = check_purge,
 		.rename_table = rename_table,
 		.create_namespace = create_namespace
 	};

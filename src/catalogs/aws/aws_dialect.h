@@ -24,6 +24,7 @@ typedef struct AwsTable
 	TableIdent	ident;
 	bool		is_iceberg;
 	bool		is_view;
+	bool		is_link;		/* does it only point to another record? */
 	const char *location;		/* metadata file; NULL if damaged */
 	const char *version;		/* changes with every update; NULL if damaged */
 	const char *other_format;	/* "Delta" or "Hudi", if directory is set */

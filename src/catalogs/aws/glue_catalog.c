@@ -292,6 +292,8 @@ parse_table(LakeJson *json)
 	AwsTable	table = {
 		.is_iceberg = type != NULL && text_equal_ignore_case(type, "iceberg"),
 		.is_view = kind != NULL && strcmp(kind, "VIRTUAL_VIEW") == 0,
+		.is_link = json_find(json, "TargetTable") != NULL ||
+		json_find(json, "FederatedTable") != NULL,
 		.version = json_find_string(json, "VersionId"),
 		.json = json
 	};

@@ -333,6 +333,8 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		directories_rename(options, ident, NULL);
 		return NULL;
 	}
+	if (catalog->ops->check_purge != NULL)
+		catalog->ops->check_purge(catalog, arena, ident, root);
 	handle.storage_config = NULL;
 	(void) purge_files(server, options, &entry, &handle);
 	return table;
