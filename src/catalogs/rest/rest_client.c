@@ -364,7 +364,7 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 }
 
 /* Renews rejected credentials once.  Iceberg uses 419 for an expired token. */
-static bool
+static HttpRetry
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
 	RestCall   *call = arg;
@@ -374,10 +374,10 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	if (call->table_token != NULL && (response->status == 401 || response->status == 419))
 	{
 		call->table_token = NULL;
-		return true;
+		return HTTP_RETRY;
 	}
 	if (call->has_renewed)
-		return false;
+		return HTTP_NO_RETRY;
 	if ((response->status == 401 || response->status == 419) && uses_oauth2(client))
 	{
 		OAuth2Grant grant = token_grant(client, arena);
@@ -387,7 +387,7 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	}
 	else if (response->status == 403 && client->aws != NULL)
 		call->has_renewed = aws_credentials_invalidate(client->aws);
-	return call->has_renewed;
+	return call->has_renewed ? HTTP_RETRY : HTTP_NO_RETRY;
 }
 
 /* ---- requests ---- */

@@ -128,7 +128,7 @@ authorize(void *arg, LakeArena *arena, HttpRequest *copy)
 	attempt->report->may_be_applied = true;
 }
 
-static bool
+static HttpRetry
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
 	Attempt    *attempt = arg;

@@ -124,22 +124,26 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 	sigv4_sign(arena, request, &keys, client->region, client->service->name, lake_now_ms());
 }
 
-static bool
+static HttpRetry
 should_retry(void *arg, LakeArena *arena, const HttpResponse *http)
 {
 	Call	   *call = arg;
 	AwsJsonResponse response;
 
 	if (http_succeeded(http))
-		return false;
+		return HTTP_NO_RETRY;
 	response = aws_json_parse(arena, http, NULL);
 	if (aws_json_error_is(&response, EXPIRATION_ERRORS) && !call->has_refreshed)
 	{
 		call->has_refreshed = true;
-		return aws_credentials_invalidate(call->client->credentials);
+		return aws_credentials_invalidate(call->client->credentials) ? HTTP_RETRY : HTTP_NO_RETRY;
 	}
-	return aws_json_error_is(&response, THROTTLING_ERRORS) ||
-		(aws_json_error_is(&response, AMBIGUOUS_ERRORS) && !call->at_most_once);
+	if (aws_json_error_is(&response, THROTTLING_ERRORS))
+		return HTTP_THROTTLED;
+	if (aws_json_error_is(&response, "FederationSourceRetryableException") ||
+		(aws_json_error_is(&response, AMBIGUOUS_ERRORS) && !call->at_most_once))
+		return HTTP_RETRY;
+	return HTTP_NO_RETRY;
 }
 
 AwsJsonResponse

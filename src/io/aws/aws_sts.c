@@ -43,14 +43,15 @@ sts_error_code(LakeArena *arena, const HttpResponse *response)
 	return response->status < 400 ? NULL : xml_find_text(find_error(arena, response), "Code");
 }
 
-static bool
-is_temporary_failure(void *arg, LakeArena *arena, const HttpResponse *response)
+static HttpRetry
+should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
 	const char *code = response->status != 400 ? NULL : sts_error_code(arena, response);
 
 	(void) arg;
-	return code != NULL &&
-		(strcmp(code, "Throttling") == 0 || strcmp(code, "IDPCommunicationError") == 0);
+	if (strings_equal(code, "Throttling"))
+		return HTTP_THROTTLED;
+	return strings_equal(code, "IDPCommunicationError") ? HTTP_RETRY : HTTP_NO_RETRY;
 }
 
 [[noreturn]] static void
@@ -61,7 +62,7 @@ throw_failure(LakeArena *arena, const HttpResponse *response, const char *secret
 										  xml_find_text(error, "Message"), secret);
 
 	if (response->status == 400 && detail != NULL &&
-		!is_temporary_failure(NULL, arena, response))
+		should_retry(NULL, arena, response) == HTTP_NO_RETRY)
 		lake_throw(LAKE_ERROR_AUTH, "could not assume AWS role: %s", detail);
 	http_throw(response, detail, "could not assume AWS role");
 }
@@ -77,7 +78,7 @@ send_request(LakeArena *arena, const StsClient *sts, const StsRole *role, const 
 		.method = "POST",
 		.url = sts->endpoint != NULL ? sts->endpoint : aws_default_endpoint(arena, "sts", region),
 		.max_body = MAX_RESPONSE_SIZE,
-		.should_retry = is_temporary_failure
+		.should_retry = should_retry
 	};
 
 	form = url_add_form(arena, form, "RoleArn", role->arn);

@@ -35,6 +35,8 @@ struct HttpCall
 	HttpTransfer *transfer;		/* the latest attempt, or its newest rival */
 	HttpResponse response;
 	int			attempts;
+	int			free_attempts;	/* those that max_attempts does not count */
+	bool		outlasts_throttling;	/* are throttled attempts free? */
 	int64_t		requested_ms;	/* Unix time */
 	int64_t		waited_us;
 	bool		is_ambiguous;
@@ -140,6 +142,7 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 		call->request.max_body = HTTP_DEFAULT_MAX_BODY;
 	if (options != NULL)
 		call->options = *options;
+	call->outlasts_throttling = call->options.max_attempts <= 0;
 	apply_default(&call->options.connect_timeout_ms, DEFAULT_CONNECT_TIMEOUT_MS);
 	apply_default(&call->options.stall_timeout_ms, DEFAULT_STALL_TIMEOUT_MS);
 	apply_default(&call->options.deadline_ms, DEFAULT_DEADLINE_MS);
@@ -228,11 +231,11 @@ finish_attempt(HttpCall *call)
 }
 
 /* A parsed body can be far larger than its text, so it is freed at once. */
-static bool
+static HttpRetry
 service_wants_retry(const HttpCall *call)
 {
 	LakeArena  *scratch = lake_arena_create(call->arena, "lake response check");
-	bool		result = call->request.should_retry(call->request.arg, scratch, &call->response);
+	HttpRetry	result = call->request.should_retry(call->request.arg, scratch, &call->response);
 
 	lake_arena_destroy(scratch);
 	return result;
@@ -243,11 +246,13 @@ needs_retry(HttpCall *call)
 {
 	const HttpRequest *request = &call->request;
 	HttpResponse *response = &call->response;
+	HttpRetry	retry = response->status == 429 || response->status == 503 ?
+		HTTP_THROTTLED : HTTP_RETRY;
 
 	if (!http_is_transient(response))
 	{
 		if (response->status == 0 || request->should_retry == NULL ||
-			!service_wants_retry(call))
+			(retry = service_wants_retry(call)) == HTTP_NO_RETRY)
 			return false;
 		/* An error within a 2xx response is equivalent to a 5xx status. */
 		if (http_succeeded(response))
@@ -256,7 +261,10 @@ needs_retry(HttpCall *call)
 	if (response->status != 0 && response->status != 401 && response->status != 403 &&
 		response->status != 419)
 		call->had_transient_error = response->had_transient_error = true;
-	return call->attempts < call->options.max_attempts &&
+
+	/* A service needs time to add capacity, so only the deadline limits the wait. */
+	call->free_attempts += retry == HTTP_THROTTLED && call->outlasts_throttling;
+	return call->attempts - call->free_attempts < call->options.max_attempts &&
 		!(request->at_most_once && call->is_ambiguous);
 }
 

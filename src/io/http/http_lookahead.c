@@ -124,7 +124,8 @@ is_usable(LakeArena *arena, const HttpRequest *request, const HttpResponse *resp
 {
 	return response != NULL && (http_succeeded(response) || response->status == 404) &&
 		(request->max_body == 0 || response->body.len <= request->max_body) &&
-		(request->should_retry == NULL || !request->should_retry(request->arg, arena, response));
+		(request->should_retry == NULL ||
+		 request->should_retry(request->arg, arena, response) == HTTP_NO_RETRY);
 }
 
 /* Implements HttpResponder. */

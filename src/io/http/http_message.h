@@ -16,7 +16,7 @@ typedef struct HttpOptions
 	int			connect_timeout_ms;
 	int			stall_timeout_ms;	/* longest time without progress */
 	int			deadline_ms;	/* no retry starts after waiting this long */
-	int			max_attempts;
+	int			max_attempts;	/* the default does not count throttled ones */
 	int			backoff_ms;		/* delay before the first retry; then doubled */
 	IoCounters *counters;		/* must outlive the requests; may be NULL */
 } HttpOptions;
@@ -79,6 +79,14 @@ typedef enum HedgeClass
 	HEDGE_WRITE
 } HedgeClass;
 
+/* Whether a response calls for another attempt */
+typedef enum HttpRetry
+{
+	HTTP_NO_RETRY,
+	HTTP_RETRY,
+	HTTP_THROTTLED				/* like status 429 */
+} HttpRetry;
+
 typedef struct HttpRequest HttpRequest;
 struct HttpRequest
 {
@@ -124,7 +132,7 @@ struct HttpRequest
 	 * It sees every other response, including successful ones.  arena is
 	 * destroyed when it returns.
 	 */
-	bool		(*should_retry) (void *arg, LakeArena *arena,
+	HttpRetry	(*should_retry) (void *arg, LakeArena *arena,
 								 const HttpResponse *response);
 	void	   *arg;
 };

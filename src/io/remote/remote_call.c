@@ -209,13 +209,14 @@ classify_response(const RemoteCall *call, LakeArena *arena, const HttpResponse *
 	return (RemoteVerdict) {.outcome = REMOTE_OK};
 }
 
-static bool
+static HttpRetry
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
 	RemoteOutcome outcome = classify_response(arg, arena, response).outcome;
 
-	return outcome == REMOTE_RETRY ||
-		((outcome == REMOTE_DENIED || outcome == REMOTE_FORBIDDEN) && renew_credentials(arg));
+	if (outcome == REMOTE_DENIED || outcome == REMOTE_FORBIDDEN)
+		return renew_credentials(arg) ? HTTP_RETRY : HTTP_NO_RETRY;
+	return outcome == REMOTE_RETRY ? HTTP_RETRY : HTTP_NO_RETRY;
 }
 
 static const RemoteDialect *

@@ -225,12 +225,12 @@ fetch_token(void *url, LakeArena *arena, HttpRequest *copy)
 					(const char *) get(arena, NULL, url)->body.data);
 }
 
-static bool
+static HttpRetry
 is_first_attempt(void *arg, LakeArena *arena, const HttpResponse *response)
 {
 	(void) arg;
 	(void) arena;
-	return response->attempts == 1;
+	return response->attempts == 1 ? HTTP_RETRY : HTTP_NO_RETRY;
 }
 
 static void
