@@ -32,7 +32,7 @@ access_of(Catalog *catalog)
 /* ---- registering, renaming and dropping tables ---- */
 
 /*
- * The protocol has no conditions for these requests.  We send each of them once, as
+ * The protocol has no conditions for these requests.  We repeat them only when
  * Iceberg's Java client does, since services are tested against that client.  The functions
  * that change the catalog throw UNKNOWN_OUTCOME if they cannot tell whether they have.
  */
@@ -93,7 +93,7 @@ post_change(EntryChange *change, LakeArena *arena, const char *route, LakeJson *
 {
 	const HttpResponse *response = rest_call(change->client, arena, "POST", route, body);
 
-	if (response->is_ambiguous)
+	if (response->is_ambiguous && !http_succeeded(response))
 		(void) http_run_guarded(confirm_change, change, 0, NULL);
 	else if (response->status == 409)
 		return false;
@@ -155,7 +155,7 @@ rest_drop(RestClient *client, LakeArena *arena, TableIdent ident, bool purge)
 									  "purgeRequested", purge ? "true" : "false");
 	const HttpResponse *response = rest_call(client, arena, "DELETE", route, NULL);
 
-	if (rest_is_missing(arena, response))
+	if (rest_is_missing(arena, response) && !response->is_ambiguous)
 		return false;
 	rest_check_change(client, arena, response, "drop table", rest_table_name(arena, ident));
 	return true;
@@ -427,11 +427,15 @@ post_table(const Creation *creation, TableCommit *commit)
 	const HttpResponse *response = send_creation(client, arena, commit, proposal);
 	RestTable	created;
 
-	if (proposal != NULL && !needs_location && (response->status == 400 || response->status == 403))
+	/* A repeat can be refused because the first attempt has created the table. */
+	if (response->is_ambiguous)
+		rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
+	else if (proposal != NULL && !needs_location &&
+			 (response->status == 400 || response->status == 403))
 		response = send_creation(client, arena, commit, NULL);
 	else if (proposal == NULL && creation->likely != NULL && asks_for_location(arena, response))
 		response = send_creation(client, arena, commit, creation->likely);
-	if (response->status == 409)
+	if (response->status == 409 && !response->is_ambiguous)
 		return false;
 	rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
 	created = rest_parse_table(arena, response->body);

@@ -10,6 +10,7 @@
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_client.h"
+#include "catalogs/rest/rest_idempotency.h"
 #include "io/aws/aws_credentials.h"
 #include "io/aws/sigv4.h"
 #include "io/azure/azure_identity.h"
@@ -257,7 +258,7 @@ void
 rest_check_change(RestClient *client, LakeArena *arena, const HttpResponse *response,
 				  const char *action, const char *name)
 {
-	if (response->is_ambiguous)
+	if (response->is_ambiguous && !http_succeeded(response))
 		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
 						"Check the catalog before trying again.",
 						"outcome of request to %s \"%s\" is unknown: %s", action, name,
@@ -509,11 +510,13 @@ HttpRequest
 rest_request(RestClient *client, LakeArena *arena, const char *method,
 			 const char *target, LakeJson *body)
 {
-	const char *base_url = rest_client_config(client)->base_url;
+	const RestConfig *config = rest_client_config(client);
+	bool		is_route = strstr(target, "://") == NULL;
 	HttpRequest request = make_request(client, arena, method,
-									   strstr(target, "://") != NULL ? target :
-									   url_join(arena, base_url, target));
+									   is_route ? url_join(arena, config->base_url, target) : target);
 
+	if (request.at_most_once && is_route)
+		rest_allow_repeats(arena, &request, config->key_lifetime_ms);
 	if (body != NULL)
 	{
 		request.body = text_as_bytes(json_to_cstring(arena, body));
@@ -562,7 +565,8 @@ rest_send(RestClient *client, LakeArena *arena, const HttpRequest *request)
 		return response;
 	failed = lake_alloc(arena, sizeof *failed);
 	*failed = *response;
-	failed->is_ambiguous = !lacks_operation(response, error_type);
+	failed->is_ambiguous = !lacks_operation(response, error_type) ||
+		(request->at_most_once && response->is_ambiguous && response->attempts > 1);
 	failed->status = failed->is_ambiguous ? 0 : STATUS_UNSUPPORTED;
 	failed->failure = lake_printf(arena, "response with HTTP status %d reports an error",
 								  response->status);

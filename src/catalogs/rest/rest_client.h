@@ -49,7 +49,8 @@ extern void rest_client_require(RestClient *client, RestTrait trait, const char 
 /*
  * Builds a request, with an optional body, for rest_send().
  * target is a route (see rest_route.h), or a URL with the catalog's origin; other URLs throw
- * DENIED.  Only GET requests are repeated after an ambiguous failure.
+ * DENIED.  After an ambiguous failure, GET requests are repeated, and changes at a route as
+ * described in rest_idempotency.c.
  */
 extern HttpRequest rest_request(RestClient *client, LakeArena *arena,
 								const char *method, const char *target,

@@ -1,7 +1,8 @@
 /*
  * Committing to the tables of an Iceberg REST catalog.
  *
- * A request that the server may have executed is never repeated.  We report its
+ * A request that the server may have executed is repeated only as rest_idempotency.c
+ * describes.  Its requirements keep it from adding its snapshots twice.  We report the last
  * response, from which the host determines the outcome.
  */
 #include <string.h>
@@ -274,17 +275,24 @@ rest_commit_failure(RestAccess *access, LakeArena *arena, TableCommit *commit,
 	CommitReport *report = &commit->report;
 	int			status = response->status;
 
+	/*
+	 * A repeat that meets a conflict has lost either to its first attempt or
+	 * to another writer.  The host finds out which, as it does after
+	 * throttling.
+	 */
+	bool		has_lost_repeat = response->attempts > 1 && (status == 409 || status == 400);
+
 	report->may_be_applied = response->was_sent;
 	rest_describe_error(access->client, arena, response, "commit to table",
 						rest_table_name(arena, commit->ident), &report->error);
 	if (!response->was_sent)
 		store_error_throw(&report->error);
-	if (response->is_ambiguous || (status != 0 && status / 100 != 4))
+	if ((response->is_ambiguous && !has_lost_repeat) || (status != 0 && status / 100 != 4))
 		return CATALOG_UNKNOWN;
 
 	/* Some servers report an outdated sequence number with status 400. */
 	report->is_conflict = status == 409;
 	report->may_be_conflict = status == 400 || status == 404;
-	report->had_transient_error = response->had_transient_error;
+	report->had_transient_error = response->had_transient_error || response->is_ambiguous;
 	return CATALOG_REJECTED;
 }

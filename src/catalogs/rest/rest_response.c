@@ -7,6 +7,7 @@
 #include "base/json_splice.h"
 #include "base/json_token.h"
 #include "base/text.h"
+#include "catalogs/rest/rest_idempotency.h"
 #include "catalogs/rest/rest_response.h"
 #include "catalogs/rest/rest_service.h"
 #include "io/http/url.h"
@@ -105,7 +106,10 @@ rest_parse_config(LakeArena *arena, LakeBytes body, const Properties *client)
 	const char *prefix = properties_get(client, "prefix");
 	const char *separator;
 	RestConfig	config = {
-		.traits = parse_endpoints(json_find(json, "endpoints")), .storage = merged
+		.traits = parse_endpoints(json_find(json, "endpoints")),
+		.key_lifetime_ms =
+		rest_parse_key_lifetime(json_find_string(json, "idempotency-key-lifetime")),
+		.storage = merged
 	};
 
 	properties_overlay_json(merged, json_find(json, "defaults"));

@@ -20,6 +20,7 @@ typedef struct RestConfig
 	const char *base_url;		/* uri, "/v1" and the prefix */
 	const char *separator;		/* between namespace levels; percent-encoded */
 	unsigned	traits;			/* RestTrait bits that its endpoints imply */
+	int64_t		key_lifetime_ms;	/* of an Idempotency-Key; 0 if unsupported */
 	const Properties *storage;	/* defaults for the config of each table */
 } RestConfig;
 

@@ -40,6 +40,7 @@ struct HttpCall
 	int64_t		requested_ms;	/* Unix time */
 	int64_t		waited_us;
 	bool		is_ambiguous;
+	bool		is_last_ambiguous;	/* the same, for only the latest attempt */
 	bool		was_sent;
 	bool		had_transient_error;
 	bool		is_done;
@@ -198,7 +199,8 @@ take_response(HttpCall *call)
 	HttpTransfer *transfer = call->transfer;
 
 	call->response = transfer_response(transfer);
-	call->is_ambiguous |= call->response.is_ambiguous || transfer->rival_sends > 0;
+	call->is_last_ambiguous = call->response.is_ambiguous || transfer->rival_sends > 0;
+	call->is_ambiguous |= call->is_last_ambiguous;
 	call->response.is_ambiguous = call->is_ambiguous;
 	call->was_sent |= transfer->sends + transfer->rival_sends > 0;
 	call->response.was_sent = call->was_sent;
@@ -256,7 +258,7 @@ needs_retry(HttpCall *call)
 			return false;
 		/* An error within a 2xx response is equivalent to a 5xx status. */
 		if (http_succeeded(response))
-			call->is_ambiguous = response->is_ambiguous = true;
+			call->is_ambiguous = call->is_last_ambiguous = response->is_ambiguous = true;
 	}
 	if (response->status != 0 && response->status != 401 && response->status != 403 &&
 		response->status != 419)
@@ -264,8 +266,22 @@ needs_retry(HttpCall *call)
 
 	/* A service needs time to add capacity, so only the deadline limits the wait. */
 	call->free_attempts += retry == HTTP_THROTTLED && call->outlasts_throttling;
-	return call->attempts - call->free_attempts < call->options.max_attempts &&
-		!(request->at_most_once && call->is_ambiguous);
+	return call->attempts - call->free_attempts < call->options.max_attempts;
+}
+
+/* Does the request allow another attempt after this delay?  See HttpRequest.at_most_once. */
+static bool
+may_repeat(const HttpCall *call, int64_t delay_us)
+{
+	const HttpRequest *request = &call->request;
+
+	if (!request->at_most_once || !call->is_ambiguous)
+		return true;
+	if (request->repeat_window_ms > 0)
+		return lake_now_ms() + delay_us / 1000 - call->requested_ms < request->repeat_window_ms;
+	return !call->is_last_ambiguous ||
+		(request->repeats_if_asked && call->response.status == 503 &&
+		 http_header_get(&call->response.headers, "Retry-After") != NULL);
 }
 
 /* Returns the delay that the server asks for (RFC 9110, section 10.2.3). */
@@ -308,8 +324,8 @@ retry_due_us(HttpCall *call)
 }
 
 /*
- * Sleeps until the next attempt is due, or returns false if there is no time
- * for one.  The delay starts at the failure, so that the delays of concurrent
+ * Sleeps until the next attempt is due, or returns false if there can be none
+ * at that time.  The delay starts at the failure, so that the delays of concurrent
  * requests overlap.
  */
 static bool
@@ -320,7 +336,7 @@ wait_for_retry(HttpCall *call)
 
 	if (due < now)
 		due = now;
-	if (due >= guard_deadline_us ||
+	if (due >= guard_deadline_us || !may_repeat(call, due - now) ||
 		call->waited_us + (due - now) >= (int64_t) call->options.deadline_ms * 1000)
 		return false;
 	while (http_monotonic_us() < due)

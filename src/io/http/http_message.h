@@ -107,8 +107,20 @@ struct HttpRequest
 	/* Ask for a compressed response and decompress it.  Not for objects. */
 	bool		accept_compression;
 
-	/* Never send the request again once the server may have executed it. */
+	/*
+	 * Never send the request again once the server may have executed it,
+	 * unless one of the next two members allows that.
+	 */
 	bool		at_most_once;
+
+	/* Does status 503 with Retry-After permit a repeat? */
+	bool		repeats_if_asked;
+
+	/*
+	 * If positive, the server recognizes a repeat for this long after the
+	 * first attempt.  No repeat is sent later.
+	 */
+	int64_t		repeat_window_ms;
 
 	/* May it be sent again while in progress, or before it is awaited? */
 	HedgeClass	hedge;
