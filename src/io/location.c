@@ -48,6 +48,22 @@ equals_ignore_case(const char *text, size_t len, const char *expected)
 }
 
 /*
+ * Returns the dot after the account in what may be an Azure host, or NULL.  A private link to
+ * OneLake has two labels there, "workspace.zNN".
+ */
+static const char *
+find_azure_service(const char *host, size_t len)
+{
+	const char *dot = memchr(host, '.', len);
+	size_t		zone_len = strlen(".zNN");
+
+	if (dot != NULL && (size_t) (host + len - dot) > zone_len && dot[1] == 'z' &&
+		dot[zone_len] == '.')
+		return dot + zone_len;
+	return dot;
+}
+
+/*
  * Recognizes an Azure host.  Hadoop writes scheme://container@host/path, whereas
  * Snowflake, DuckDB and Azure's own URLs have scheme://host/container/path.  There,
  * "host/container" becomes the authority, so that all spellings have the same path.
@@ -56,7 +72,7 @@ static void
 split_azure_location(LocationParts *parts)
 {
 	static const char *const schemes[] = {"abfss", "abfs", "wasbs", "wasb", "azure", "az", "https"};
-	const char *dot = memchr(parts->authority, '.', parts->authority_len);
+	const char *dot = find_azure_service(parts->authority, parts->authority_len);
 	bool		is_blob = dot != NULL && strncmp(dot, ".blob.", strlen(".blob.")) == 0;
 	const char *container;
 
@@ -274,7 +290,7 @@ respell_azure(LakeArena *arena, const LocationParts *parts, const char *path)
 {
 	const char *host = parts->authority;
 	const char *host_end = host + strcspn(host, "/");
-	const char *dot = strchr(host, '.');
+	const char *dot = find_azure_service(host, (size_t) (host_end - host));
 	const char *domain = strchr(dot + 1, '.');
 	const char *container = parts->path;
 

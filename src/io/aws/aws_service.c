@@ -7,20 +7,48 @@
 
 #define MAX_DETAIL_LENGTH 500
 
+/* The domains of the partitions in botocore's partitions.json, by the start of their regions */
+static const struct
+{
+	const char *prefix;
+	const char *domain;
+}			partitions[] = {
+	{"cn-", "amazonaws.com.cn"},
+	{"eusc-", "amazonaws.eu"},
+	{"eu-isoe-", "cloud.adc-e.uk"},
+	{"us-iso-", "c2s.ic.gov"},
+	{"us-isob-", "sc2s.sgov.gov"},
+	{"us-isof-", "csp.hci.ic.gov"},
+};
+
 /* Customers control some other names below amazonaws.com, such as "x.s3". */
 const char *
-aws_default_endpoint(LakeArena *arena, const char *service, const char *region)
+aws_region_domain(const char *region)
 {
 	const char *number = region + strspn(region, "abcdefghijklmnopqrstuvwxyz-");
 	size_t		digits = strspn(number, "0123456789");
 
 	if (number == region || number[-1] != '-' || strchr(region, '-') == number - 1 ||
 		digits < 1 || digits > 2 || number[digits] != '\0')
+		return NULL;
+	for (size_t i = 0; i < sizeof partitions / sizeof *partitions; i++)
+	{
+		if (strncmp(region, partitions[i].prefix, strlen(partitions[i].prefix)) == 0)
+			return partitions[i].domain;
+	}
+	return "amazonaws.com";
+}
+
+const char *
+aws_default_endpoint(LakeArena *arena, const char *service, const char *region)
+{
+	const char *domain = aws_region_domain(region);
+
+	if (domain == NULL)
 		lake_throw_hint(LAKE_ERROR_INVALID,
 						"For a service outside AWS, set its endpoint in the server's options.",
 						"invalid AWS region \"%s\"", region);
-	return lake_printf(arena, "https://%s.%s.amazonaws.com%s", service, region,
-					   strncmp(region, "cn-", 3) == 0 ? ".cn" : "");
+	return lake_printf(arena, "https://%s.%s.%s", service, region, domain);
 }
 
 const char *

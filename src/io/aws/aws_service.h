@@ -14,6 +14,9 @@ typedef struct AwsCredentials
 	int64_t		expires_ms;		/* Unix time, or 0 if unknown */
 } AwsCredentials;
 
+/* Returns the domain of a region's services, or NULL unless it has the form of an AWS region. */
+extern const char *aws_region_domain(const char *region);
+
 /*
  * Returns the public URL of a service, such as "glue", in arena.  Throws INVALID
  * unless region has the form of an AWS region.
