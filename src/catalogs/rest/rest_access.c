@@ -419,31 +419,36 @@ delegate_invalidate(RemoteDelegate *delegate, const char *path)
 }
 
 static const HttpResponse *
-call_signer(RestAccess *access, LakeArena *arena, const Grant *grant,
+call_signer(RestAccess *access, LakeArena *arena, const Grant *grant, const char *region,
 			const HttpRequest *request)
 {
-	return rest_signer_call(access->client, arena,
-							rest_grant_properties(arena, grant->vended, access->properties),
-							rest_access_token(access, arena, grant->ident), request);
+	RestSigner	signer = {
+		.client = access->client,
+		.ident = grant->ident,
+		.grant = grant->vended,
+		.token = rest_access_token(access, arena, grant->ident)
+	};
+
+	return rest_signer_call(&signer, arena, region, request);
 }
 
 static bool
-delegate_sign(RemoteDelegate *delegate, LakeArena *arena, const char *path,
+delegate_sign(RemoteDelegate *delegate, LakeArena *arena, const char *path, const char *region,
 			  HttpRequest *request)
 {
 	RestAccess *access = (RestAccess *) delegate;
 	Grant	   *grant = find_grant(access, location_normalize(arena, path));
 	const HttpResponse *response;
 
-	if (grant == NULL || !rest_grant_signs(grant->vended))
+	if (grant == NULL || region == NULL || !rest_grant_signs(grant->vended))
 		return false;
-	response = call_signer(access, arena, grant, request);
+	response = call_signer(access, arena, grant, region, request);
 
 	/* The URL of Nessie's signer contains a token that expires. */
 	if (response->status == 403)
 	{
 		renew(access, arena, grant);
-		response = call_signer(access, arena, grant, request);
+		response = call_signer(access, arena, grant, region, request);
 	}
 	rest_check(access->client, arena, response, "get remote signature for", path);
 	rest_signer_apply(arena, response->body, request);

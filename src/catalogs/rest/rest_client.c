@@ -146,6 +146,12 @@ rest_client_has(RestClient *client, unsigned traits)
 }
 
 void
+rest_client_learn(RestClient *client, RestTrait trait)
+{
+	client->session->config.traits |= trait;
+}
+
+void
 rest_client_require(RestClient *client, RestTrait trait, const char *feature)
 {
 	if (rest_client_has(client, trait))
@@ -353,8 +359,13 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 {
 	const RestCall *call = arg;
 	RestClient *client = call->client;
-	const char *token = call->table_token != NULL ? call->table_token : bearer_token(client, arena);
+	const char *token = call->table_token;
 
+	/* A catalog can prescribe this header for its signer. */
+	if (http_header_get(&request->headers, "Authorization") != NULL)
+		token = NULL;
+	else if (token == NULL)
+		token = bearer_token(client, arena);
 	add_extra_headers(client, arena, &request->headers);
 	if (token != NULL)
 		http_header_set(arena, &request->headers,

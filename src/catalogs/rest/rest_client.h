@@ -43,6 +43,9 @@ extern const RestUnity *rest_client_unity(const RestClient *client);
 /* Does the catalog have any of these RestTrait bits, by its preset or its configuration? */
 extern bool rest_client_has(RestClient *client, unsigned traits);
 
+/* Adds a trait that a response has revealed, for as long as the configuration is cached. */
+extern void rest_client_learn(RestClient *client, RestTrait trait);
+
 /* Throws UNSUPPORTED if rest_client_has() the trait.  feature completes "does not support". */
 extern void rest_client_require(RestClient *client, RestTrait trait, const char *feature);
 

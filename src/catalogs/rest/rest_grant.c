@@ -41,6 +41,7 @@ static const struct
 	{"s3.signer.endpoint", VENDED},
 	{"signer.uri", VENDED},
 	{"signer.endpoint", VENDED},
+	{REST_SIGNING_CONFIG, VENDED},
 	{"s3.endpoint", SHARED | ENDPOINT},
 	{"s3.path-style-access", SHARED},
 	{"s3.checksum-enabled", SHARED},
@@ -224,8 +225,10 @@ LakeJson *
 rest_grants_build(LakeArena *arena, const RestTable *table, const Properties *defaults)
 {
 	LakeJson   *grants = json_new_object(arena);
-	const Properties *config = with_config(arena, defaults, table->config);
+	Properties *config = with_config(arena, defaults, table->config);
 
+	properties_set(config, REST_SIGNING_CONFIG,
+				   table->signing == NULL ? NULL : json_to_cstring(arena, table->signing));
 	if (table->credentials == NULL && !has_credentials(config) && !rest_grant_signs(config))
 		return grants;
 	for (size_t i = 0; i < credential_count(table->credentials); i++)

@@ -10,6 +10,9 @@
 
 #include "catalogs/rest/rest_response.h"
 
+/* The setting of a grant that has the JSON text of RestTable.signing */
+#define REST_SIGNING_CONFIG "rest.remote-signing.config"
+
 /*
  * Returns a JSON object, owned by arena, that maps normalized prefixes to the
  * vended settings for the files below them.  It has only prefixes in object

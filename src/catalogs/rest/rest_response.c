@@ -215,6 +215,8 @@ rest_parse_table(LakeArena *arena, LakeBytes body)
 			table.config = json_parse(arena, value, what);
 		else if (token_is(key, "storage-credentials"))
 			table.credentials = json_parse(arena, value, what);
+		else if (token_is(key, "remote-signing-config"))
+			table.signing = json_parse(arena, value, what);
 		else if (token_is(key, "read-restrictions"))
 			table.is_restricted |= has_restrictions(arena, value);
 	}

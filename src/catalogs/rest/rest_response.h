@@ -36,6 +36,7 @@ typedef struct RestTable
 								 * file has to be read instead */
 	LakeJson   *config;
 	LakeJson   *credentials;	/* "storage-credentials" */
+	LakeJson   *signing;		/* "remote-signing-config" */
 	bool		is_restricted;	/* do "read-restrictions" filter or mask rows? */
 } RestTable;
 

@@ -47,7 +47,10 @@ typedef enum RestTrait
 	REST_NO_RENAME = 1 << 11,
 	REST_NO_TAGS = 1 << 12,
 	REST_NO_TRANSACTIONS = 1 << 13,
-	REST_NO_VIEWS = 1 << 14
+	REST_NO_VIEWS = 1 << 14,
+
+	/* It signs requests only at the route that preceded Iceberg 1.12. */
+	REST_OLD_SIGNER = 1 << 15
 } RestTrait;
 
 #define REST_MAX_DEFAULTS 6

@@ -6,14 +6,21 @@
 
 #include "catalogs/rest/rest_client.h"
 
+/* The signer of one table */
+typedef struct RestSigner
+{
+	RestClient *client;
+	TableIdent	ident;
+	const Properties *grant;
+	const char *token;			/* that of the table, or NULL */
+} RestSigner;
+
 /*
- * Asks the signer named in a grant's properties to sign a request, and returns
- * its response in arena.  token is that of the table, or NULL.  Throws DENIED if the signer
- * is not on the catalog's host.
+ * Asks the signer to sign a request to a region, and returns its response in arena.  Throws DENIED
+ * if the signer is not on the catalog's host.
  */
-extern const HttpResponse *rest_signer_call(RestClient *client, LakeArena *arena,
-											const Properties *grant,
-											const char *token, const HttpRequest *request);
+extern const HttpResponse *rest_signer_call(const RestSigner *signer, LakeArena *arena,
+											const char *region, const HttpRequest *request);
 
 /*
  * Applies the body of the signer's response to request, allocating in arena.

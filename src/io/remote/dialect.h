@@ -23,6 +23,7 @@ typedef enum RemoteOutcome
 	REMOTE_ABSENT,				/* no such object, though the bucket exists */
 	REMOTE_EXISTS,				/* the condition of a put failed */
 	REMOTE_RETRY,				/* transient, whatever the HTTP status */
+	REMOTE_MOVED,				/* the dialect has learned the bucket's region */
 	REMOTE_DENIED,				/* credentials are wrong or have expired */
 	REMOTE_FORBIDDEN,			/* they are valid, but lack a permission */
 	REMOTE_FAILED
@@ -70,6 +71,12 @@ typedef struct RemoteDialect
 	 */
 	RemoteBucket *(*open) (LakeArena *arena, const char *root,
 						   const Properties *properties, const HttpOptions *http);
+
+	/*
+	 * Optional: address one attempt to the bucket's region, as far as that is
+	 * known by now, and return the region.
+	 */
+	const char *(*locate) (RemoteBucket *bucket, LakeArena *arena, HttpRequest *request);
 
 	/* Add credentials to one attempt; see HttpRequest. */
 	void		(*authorize) (RemoteBucket *bucket, LakeArena *arena,

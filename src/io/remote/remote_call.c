@@ -11,6 +11,9 @@
 /* Retries of one request after its credentials were rejected. */
 #define MAX_DENIALS 2
 
+/* Likewise, after it was sent to the wrong region */
+#define MAX_MOVES 2
+
 /* The longest response to an upload or deletion; many of them run at once. */
 #define MAX_CONFIRMATION_SIZE ((size_t) 1 << 20)
 
@@ -159,12 +162,15 @@ authorize_attempt(void *arg, LakeArena *arena, HttpRequest *copy)
 {
 	RemoteCall *call = arg;
 	RemoteDelegate *delegate = call->backend->options.delegate;
+	const char *region = NULL;
 
 	if (call->http != NULL)
 		call->session = current_session(call->backend, arena, call->path);
 	call->renewals = call->backend->renewals;
+	if (call->dialect->locate != NULL)
+		region = call->dialect->locate(call->session->bucket, arena, copy);
 	if (delegate == NULL || delegate->sign == NULL ||
-		!delegate->sign(delegate, arena, call->path, copy))
+		!delegate->sign(delegate, arena, call->path, region, copy))
 		call->dialect->authorize(call->session->bucket, arena, copy);
 }
 
@@ -212,10 +218,13 @@ classify_response(const RemoteCall *call, LakeArena *arena, const HttpResponse *
 static HttpRetry
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
-	RemoteOutcome outcome = classify_response(arg, arena, response).outcome;
+	RemoteCall *call = arg;
+	RemoteOutcome outcome = classify_response(call, arena, response).outcome;
 
+	if (outcome == REMOTE_MOVED)
+		return ++call->moves <= MAX_MOVES ? HTTP_RETRY : HTTP_NO_RETRY;
 	if (outcome == REMOTE_DENIED || outcome == REMOTE_FORBIDDEN)
-		return renew_credentials(arg) ? HTTP_RETRY : HTTP_NO_RETRY;
+		return renew_credentials(call) ? HTTP_RETRY : HTTP_NO_RETRY;
 	return outcome == REMOTE_RETRY ? HTTP_RETRY : HTTP_NO_RETRY;
 }
 

@@ -46,6 +46,7 @@ typedef struct RemoteCall
 	HttpCall   *http;
 	int			renewals;		/* of the backend, at the latest attempt */
 	int			denials;
+	int			moves;
 
 	/* Set by remote_call_wait(). */
 	const HttpResponse *response;

@@ -37,10 +37,11 @@ struct RemoteDelegate
 
 	/*
 	 * Optional: sign a request by changing its URL and headers, in arena.
-	 * Return false if the path does not use remote signing.
+	 * Return false if the path does not use remote signing.  region is the
+	 * bucket's, or NULL if the service has none.
 	 */
 	bool		(*sign) (RemoteDelegate *delegate, LakeArena *arena,
-						 const char *path, HttpRequest *request);
+						 const char *path, const char *region, HttpRequest *request);
 };
 
 /*

@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/hash.h"
+#include "base/text.h"
 #include "io/aws/sigv4.h"
 #include "io/http/digest.h"
 #include "io/http/url.h"
@@ -16,6 +18,19 @@
 #define LABEL_CHARS		"abcdefghijklmnopqrstuvwxyz0123456789-"
 #define NAME_CHARS		LABEL_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"
 #define SSE_HEADER		"x-amz-server-side-encryption"
+#define MAX_REGION_LENGTH 63
+
+/* How many buckets a process remembers as being outside the configured region */
+#define MAX_LEARNED		64
+
+typedef struct LearnedRegion
+{
+	uint64_t	identity;		/* of the bucket; 0 if the entry is unused */
+	char		region[MAX_REGION_LENGTH + 1];
+} LearnedRegion;
+
+static LearnedRegion learned[MAX_LEARNED];
+static size_t learned_count;
 
 static bool
 consists_of(const char *text, const char *allowed, size_t max_len)
@@ -28,7 +43,7 @@ consists_of(const char *text, const char *allowed, size_t max_len)
 bool
 s3_region_is_valid(const char *text)
 {
-	return text != NULL && consists_of(text, NAME_CHARS, 63);
+	return text != NULL && consists_of(text, NAME_CHARS, MAX_REGION_LENGTH);
 }
 
 const char *
@@ -145,12 +160,17 @@ s3_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
 {
 	S3Bucket   *bucket = lake_alloc(arena, sizeof *bucket);
 	const char *name = strstr(root, "://") + 3;
+	const char *service = properties_get(properties, "s3.endpoint");
 
 	bucket->arena = arena;
 	bucket->properties = properties;
 	bucket->http = http;
 	bucket->region = s3_configured_region(properties);
 	bucket->url = bucket_url(arena, properties, bucket->region, name);
+	bucket->name = name;
+	if (service == NULL)
+		service = aws_region_domain(bucket->region);
+	bucket->identity = hash_xxh64(name, strlen(name), hash_xxh64(service, strlen(service), 0)) | 1;
 	bucket->is_named_twice = endpoint_has_name(arena, properties, name);
 	bucket->sends_md5 = properties_get_bool(properties, "s3.checksum-enabled", false);
 	if (properties_get_bool(properties, "s3.requester-pays-enabled", false))
@@ -158,6 +178,60 @@ s3_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
 	bucket->create_headers = bucket->access_headers = bucket->headers;
 	configure_encryption(bucket);
 	return bucket;
+}
+
+static LearnedRegion *
+find_learned(const S3Bucket *bucket)
+{
+	for (int i = 0; i < MAX_LEARNED; i++)
+	{
+		if (learned[i].identity == bucket->identity)
+			return &learned[i];
+	}
+	return NULL;
+}
+
+static const char *
+actual_region(const S3Bucket *bucket)
+{
+	const LearnedRegion *entry = find_learned(bucket);
+
+	return entry != NULL ? entry->region : bucket->region;
+}
+
+bool
+s3_bucket_learn_region(const S3Bucket *bucket, const char *region)
+{
+	LearnedRegion *entry = find_learned(bucket);
+
+	if (entry == NULL && strcmp(region, bucket->region) == 0)
+		return false;
+	if (properties_get(bucket->properties, "s3.endpoint") == NULL &&
+		!strings_equal(aws_region_domain(region), aws_region_domain(bucket->region)))
+		return false;
+	if (entry == NULL)
+		entry = &learned[learned_count++ % MAX_LEARNED];
+	entry->identity = bucket->identity;
+	strcpy(entry->region, region);
+	return true;
+}
+
+/* Only AWS has a host for each region.  A response never chooses more than that label. */
+const char *
+s3_bucket_locate(RemoteBucket *remote, LakeArena *arena, HttpRequest *request)
+{
+	const S3Bucket *bucket = remote;
+	const char *region = lake_strdup(arena, actual_region(bucket));
+
+	if (find_learned(bucket) != NULL && properties_get(bucket->properties, "s3.endpoint") == NULL)
+	{
+		const char *url = bucket_url(arena, bucket->properties, region, bucket->name);
+
+		request->url = lake_printf(arena, "https://%s%s",
+								   url_require(arena, url, "S3 endpoint").authority,
+								   strchr(strstr(request->url, "://") + 3, '/'));
+	}
+	return region;
 }
 
 /* The signature covers the SHA-256 of the body, which the service verifies. */
@@ -171,7 +245,7 @@ s3_bucket_authorize(RemoteBucket *remote, LakeArena *arena, HttpRequest *request
 		bucket->credentials = aws_credentials_create(bucket->arena, bucket->properties,
 													 "s3.", bucket->http);
 	credentials = aws_credentials_get(bucket->credentials, arena);
-	sigv4_sign(arena, request, &credentials, bucket->region, "s3", lake_now_ms());
+	sigv4_sign(arena, request, &credentials, actual_region(bucket), "s3", lake_now_ms());
 }
 
 bool

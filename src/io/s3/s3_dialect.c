@@ -98,8 +98,7 @@ describe_clock_skew(LakeArena *arena, const HttpResponse *response)
 
 /* Returns the bucket's region if the request failed for naming another one. */
 static const char *
-expected_region(const S3Bucket *bucket, const HttpResponse *response,
-				const XmlElement *error, const char *code)
+expected_region(const HttpResponse *response, const XmlElement *error, const char *code)
 {
 	const char *region = http_header_get(&response->headers, "x-amz-bucket-region");
 
@@ -109,7 +108,7 @@ expected_region(const S3Bucket *bucket, const HttpResponse *response,
 		return NULL;
 	if (region == NULL)
 		region = xml_find_text(error, "Region");
-	return s3_region_is_valid(region) && strcmp(region, bucket->region) != 0 ? region : NULL;
+	return s3_region_is_valid(region) ? region : NULL;
 }
 
 static bool
@@ -124,14 +123,15 @@ classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpRequest *requ
 {
 	const char *code = xml_find_text(error, "Code");
 	const char *message = xml_find_text(error, "Message");
-	const char *region = expected_region(bucket, response, error, code == NULL ? "" : code);
+	const char *region = expected_region(response, error, code == NULL ? "" : code);
 	RemoteVerdict verdict = {.outcome = REMOTE_FAILED};
 
-	if (region != NULL)
+	if (region != NULL && s3_bucket_learn_region(bucket, region))
+		verdict.outcome = REMOTE_MOVED;
+	if (region != NULL && (verdict.outcome == REMOTE_MOVED || strcmp(region, bucket->region) != 0))
 	{
-		verdict.detail = lake_printf(arena, "bucket is in region %s, not %s",
-									 region, bucket->region);
-		verdict.hint = "Set the server's option region.";
+		verdict.detail = lake_printf(arena, "bucket is in region %s", region);
+		verdict.hint = "Check that the server's options endpoint and region can reach that region.";
 		return verdict;
 	}
 	if (response->status == 401 || response->status == 403)
@@ -463,6 +463,7 @@ s3_abort_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *uplo
 
 const RemoteDialect s3_dialect = {
 	.open = s3_open,
+	.locate = s3_bucket_locate,
 	.authorize = s3_bucket_authorize,
 	.invalidate = s3_bucket_invalidate,
 	.classify = s3_classify,
