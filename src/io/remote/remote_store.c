@@ -170,6 +170,7 @@ typedef struct Put
 	StoreError *error;
 	LakeBytes	expected;		/* for send_replacement() */
 	const char *if_match;		/* an ETag, or NULL */
+	bool		is_malformed;	/* did the service refuse it with status 400? */
 } Put;
 
 static void
@@ -200,6 +201,7 @@ send_put(LakeArena *arena, void *arg)
 	remote_call_error(call, "write file", put->error);
 	if (call->response->is_ambiguous || http_succeeded(call->response))
 		return;
+	put->is_malformed = call->response->status == 400;
 
 	/*
 	 * A transient error can be caused by a proxy's copy that is still in
@@ -265,12 +267,17 @@ send_replacement(LakeArena *arena, void *arg)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "object \"%s\" has no ETag", put->path);
 
 	/*
-	 * Ceph refuses a put whose If-Match has quotes, and S3 does not need
-	 * them.
+	 * Ceph takes an If-Match with quotes for another version, and S3 does not
+	 * need them.  Cloudflare R2 does, and calls the request malformed.
 	 */
 	head.etag += head.etag[0] == '"';
 	put->if_match = lake_strndup(arena, head.etag, strcspn(head.etag, "\""));
 	send_put(arena, put);
+	if (put->is_malformed)
+	{
+		put->if_match = lake_printf(arena, "\"%s\"", put->if_match);
+		send_put(arena, put);
+	}
 }
 
 static PutResult
