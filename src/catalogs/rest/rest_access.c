@@ -9,6 +9,7 @@
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_access.h"
+#include "catalogs/rest/rest_endpoint.h"
 #include "catalogs/rest/rest_grant.h"
 #include "catalogs/rest/rest_route.h"
 #include "catalogs/rest/rest_signer.h"
@@ -146,6 +147,7 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 		lake_store_allow(access->store, bucket);
 	access->store->is_managed |= json_find(config, "is-managed") != NULL;
 	access->is_read_only = json_find(config, "is-read-only") != NULL;
+	properties_overlay_json(access->endpoints, json_find(config, "endpoints"));
 
 	/* Only an IMPORT loads this many tables, and it needs no tokens. */
 	if (access->tokens->count == PROPERTIES_MAX_COUNT)
@@ -154,6 +156,13 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 	properties_overlay_json(prefixes, grants);
 	for (int i = 0; i < prefixes->count; i++)
 		install_grant(access, arena, ident, prefixes->items[i].key, config);
+}
+
+void
+rest_access_note_defaults(RestAccess *access, LakeArena *arena)
+{
+	properties_overlay(access->endpoints,
+					   rest_endpoints_find(arena, NULL, rest_client_config(access->client)->storage));
 }
 
 const char *
@@ -251,14 +260,17 @@ static const char *
 accept_storage(RestAccess *access, LakeArena *arena, TableIdent ident, const RestTable *table,
 			   const Properties *settings, LakeJson *config)
 {
+	const Properties *defaults = rest_client_config(access->client)->storage;
+
 	json_add_string(config, "identity", rest_client_identity(access->client));
 	json_add_int(config, "received-ms", lake_now_ms());
 	if (properties_get(settings, "token") != NULL)
 		json_add_string(config, "token", properties_get(settings, "token"));
 	describe_storage(access, location_root(arena, table->location), settings, config);
 	if (rest_access_accepts_delegation(access))
-		json_add(config, "grants",
-				 rest_grants_build(arena, table, rest_client_config(access->client)->storage));
+		json_add(config, "grants", rest_grants_build(arena, table, defaults));
+	json_add(config, "endpoints",
+			 properties_to_json(arena, rest_endpoints_find(arena, table, defaults)));
 	install_config(access, arena, ident, config);
 	return json_to_cstring(arena, config);
 }
@@ -396,10 +408,14 @@ delegate_properties(RemoteDelegate *delegate, LakeArena *arena, const Properties
 					const char *path)
 {
 	RestAccess *access = (RestAccess *) delegate;
-	Grant	   *grant = find_grant(access, location_normalize(arena, path));
+	const char *normal = location_normalize(arena, path);
+	Grant	   *grant = find_grant(access, normal);
 
 	if (grant == NULL)
+	{
+		rest_endpoints_check(arena, access->endpoints, base, normal);
 		return NULL;
+	}
 	if (lake_now_ms() >= grant->renew_ms)
 		renew(access, arena, grant);
 	return rest_grant_properties(arena, grant->vended, base);
@@ -466,6 +482,7 @@ rest_access_get(ObjectStore *store, RemoteOptions *options)
 	access->store = store;
 	access->properties = options->properties;
 	access->client = rest_client_create(store, options->properties);
+	access->endpoints = properties_create(store->arena);
 	access->tokens = properties_create(store->arena);
 	store->is_managed = (rest_client_service(access->client)->traits & REST_MANAGES_STORAGE) != 0;
 	access->delegate.identity = rest_client_identity(access->client);

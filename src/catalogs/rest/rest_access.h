@@ -18,6 +18,7 @@ typedef struct RestAccess
 	ObjectStore *store;
 	const Properties *properties;
 	struct Grant *grants;
+	Properties *endpoints;		/* of all tables so far; see rest_endpoint.h */
 	Properties *tokens;			/* by the name of their table */
 
 	/*
@@ -64,6 +65,9 @@ extern const char *rest_access_accept_delta(RestAccess *access, LakeArena *arena
  * other credentials, so that the catalog must be asked whether it admits these too.
  */
 extern bool rest_access_adopt(RestAccess *access, TableIdent ident, const TableHandle *handle);
+
+/* Lets the store know the endpoints in the catalog's configuration, before any table is loaded. */
+extern void rest_access_note_defaults(RestAccess *access, LakeArena *arena);
 
 /* Returns the bearer token that came with a loaded table, in arena, or NULL. */
 extern const char *rest_access_token(RestAccess *access, LakeArena *arena, TableIdent ident);

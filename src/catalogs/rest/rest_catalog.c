@@ -10,6 +10,7 @@
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_client.h"
 #include "catalogs/rest/rest_commit.h"
+#include "catalogs/rest/rest_endpoint.h"
 #include "catalogs/rest/rest_listing.h"
 #include "catalogs/rest/rest_route.h"
 #include "iceberg/iceberg_format.h"
@@ -468,6 +469,7 @@ create_new_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	creation.is_placed = json_find(rest_create_request(arena, ident.name, commit->updates),
 								   "location") != NULL;
 	name_space = ensure_namespace(catalog, arena, ident.name_space);
+	rest_access_note_defaults(access_of(catalog), arena);
 	if (!creation.is_placed && !catalog->store->is_managed)
 		find_likely_directory(&creation, name_space);
 	if (creation.likely != NULL)
@@ -543,6 +545,16 @@ drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable
 	return rest_drop(client, arena, ident, purge) ? CATALOG_OK : CATALOG_GONE;
 }
 
+/* The host deletes files with the user's credentials, since vended ones end with the table. */
+static void
+check_purge(Catalog *catalog, LakeArena *arena, TableIdent ident, const char *root)
+{
+	const RestAccess *access = access_of(catalog);
+
+	(void) ident;
+	rest_endpoints_check(arena, access->endpoints, access->properties, root);
+}
+
 static CommitResult
 rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 {
@@ -571,6 +583,7 @@ static const CatalogOps rest_ops = {
 	.create_table = create_table,
 	.undo_create = undo_create,
 	.drop_table = drop_table,
+	.check_purge = check_purge,
 	.rename_table = rename_table,
 	.create_namespace = create_namespace
 };

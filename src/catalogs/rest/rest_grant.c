@@ -9,6 +9,7 @@
 #include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "catalogs/rest/rest_endpoint.h"
 #include "catalogs/rest/rest_grant.h"
 #include "io/location.h"
 
@@ -54,8 +55,10 @@ static const struct
 	{"adls.sas-token.", CREDENTIAL},
 	{"adls.sas-token-expires-at-ms.", EXPIRY},
 	{"adls.token", CREDENTIAL},
+	{"adls.token.", CREDENTIAL},
 	{"adls.account-name", SHARED},
 	{"adls.endpoint", SHARED | ENDPOINT},
+	{"adls.connection-string.", SHARED},
 	{"gcs.oauth2.token", CREDENTIAL},
 	{"gcs.oauth2.token-expires-at", EXPIRY},
 	{"gcs.service.host", SHARED | ENDPOINT},
@@ -183,7 +186,7 @@ match_prefix(LakeArena *arena, const char *prefix, const char *directory)
 	return strncmp(directory, prefix, len) == 0 ? (int64_t) len : -1;
 }
 
-/* Returns the config of the longest matching storage credential, or NULL. */
+/* Returns the longest matching storage credential, or NULL. */
 static LakeJson *
 find_credential(LakeArena *arena, LakeJson *credentials, const char *directory)
 {
@@ -198,23 +201,52 @@ find_credential(LakeArena *arena, LakeJson *credentials, const char *directory)
 
 		if (len >= best_len)
 		{
-			best = json_get(credential, "config");
+			best = credential;
 			best_len = len;
 		}
 	}
 	return best;
 }
 
+/*
+ * Names the account of the Azure tokens that came without one.  It is that of the location that
+ * they came with.  A table's writers could make its other directories name an account of their
+ * own, which would then receive the token.
+ */
+static void
+name_account(LakeArena *arena, Properties *vended, const char *location)
+{
+	static const char *const keys[] = {"adls.sas-token", "adls.token"};
+	const char *host = rest_azure_host(arena, location_normalize(arena, location));
+
+	for (size_t i = 0; host != NULL && i < sizeof keys / sizeof *keys; i++)
+	{
+		const char *token = properties_get(vended, keys[i]);
+		const char *key = lake_printf(arena, "%s.%s", keys[i], host);
+		const char *start = lake_printf(arena, "%s.%.*s", keys[i], (int) strcspn(host, "."), host);
+
+		if (token != NULL && properties_with_prefix(arena, vended, start)->count == 0)
+			properties_set(vended, key, token);
+	}
+}
+
 static void
 add_grant(LakeArena *arena, LakeJson *grants, const RestTable *table,
 		  const Properties *config, const char *directory)
 {
-	const Properties *vended;
+	LakeJson   *credential;
+	Properties *vended;
 
 	if (directory == NULL || !is_in_bucket(directory))
 		return;
-	vended = with_config(arena, config,
-						 find_credential(arena, table->credentials, directory));
+	credential = find_credential(arena, table->credentials, directory);
+	vended = with_config(arena, config, credential == NULL ? NULL : json_get(credential, "config"));
+	name_account(arena, vended,
+				 credential != NULL && is_in_bucket(json_get_string(credential, "prefix")) ?
+				 directory : table->location);
+	if (properties_get(vended, "adls.endpoint") == NULL)
+		properties_set(vended, "adls.endpoint",
+					   rest_endpoint_of_account(arena, vended, location_normalize(arena, directory)));
 	if (has_credentials(vended) ||
 		(rest_grant_signs(vended) && location_has_scheme(directory, "s3")))
 		json_add(grants, location_normalize(arena, directory),

@@ -158,15 +158,16 @@ endpoint_has_name(LakeArena *arena, const char *endpoint, const AzureRoot *root)
 
 /* Catalogs differ in how they name the account of a vended token. */
 static const char *
-find_account_sas(LakeArena *arena, const Properties *properties, const AzureRoot *root)
+find_account_token(LakeArena *arena, const Properties *properties, const char *kind,
+				   const AzureRoot *root)
 {
-	const char *key = lake_printf(arena, "adls.sas-token.%s", root->label);
-	const char *sas = properties_get(properties,
-									 lake_printf(arena, "%s.dfs.%s", key, root->domain));
+	const char *key = lake_printf(arena, "%s.%s", kind, root->label);
+	const char *token = properties_get(properties,
+									   lake_printf(arena, "%s.dfs.%s", key, root->domain));
 
-	if (sas == NULL)
-		sas = properties_get(properties, lake_printf(arena, "%s.blob.%s", key, root->domain));
-	return sas != NULL ? sas : properties_get(properties, key);
+	if (token == NULL)
+		token = properties_get(properties, lake_printf(arena, "%s.blob.%s", key, root->domain));
+	return token != NULL ? token : properties_get(properties, key);
 }
 
 /* Reads credentials that do not name their account.  Returns false if none apply. */
@@ -240,8 +241,11 @@ azure_container_open(LakeArena *arena, const char *root, const Properties *prope
 	container->account = parts.account;
 	container->url = url_join(arena, endpoint, parts.container);
 	container->is_named_twice = endpoint_has_name(arena, endpoint, &parts);
-	container->sas = find_account_sas(arena, properties, &parts);
-	if (container->sas == NULL && !read_credentials(container, &parts, properties, http) &&
+	container->sas = find_account_token(arena, properties, "adls.sas-token", &parts);
+	if (container->sas == NULL)
+		container->token = find_account_token(arena, properties, "adls.token", &parts);
+	if (container->sas == NULL && container->token == NULL &&
+		!read_credentials(container, &parts, properties, http) &&
 		!properties_get_bool(properties, "client.anonymous", false))
 		lake_throw_hint(LAKE_ERROR_AUTH,
 						"Name the account in the server's option azure_account, and add its credentials to the user mapping.",
