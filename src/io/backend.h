@@ -66,6 +66,14 @@ typedef struct InputFile
 	char		seen_etag[MAX_ETAG_LENGTH + 1]; /* of the bytes read so far,
 												 * or "" */
 	int64_t		requested_ms;	/* Unix time of the request to open it, or 0 */
+
+	/*
+	 * Does the object have "Content-Encoding: gzip"?  That is known if it was
+	 * opened without its size.  Reads return the stored bytes, and fail unless
+	 * the reader sets accepts_gzip or the file's name announces gzip.
+	 */
+	bool		is_gzip_encoded;
+	bool		accepts_gzip;
 } InputFile;
 
 typedef struct OutputFile

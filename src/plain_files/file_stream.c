@@ -64,7 +64,8 @@ file_stream_open(LakeArena *arena, ObjectStore *store, const char *location, int
 	stream->file = lake_file_open(store, arena, location, "file");
 	if (size != LAKE_SIZE_UNKNOWN && (uint64_t) size != stream->file->size)
 		lake_throw(LAKE_ERROR_IO, "file \"%s\" has changed since it was listed", location);
-	stream->decoder = codec_stream_decoder(arena, codec);
+	stream->file->accepts_gzip = true;
+	stream->decoder = codec_stream_decoder(arena, stream->file->is_gzip_encoded ? CODEC_GZIP : codec);
 	return stream;
 }
 

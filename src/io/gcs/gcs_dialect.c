@@ -49,6 +49,17 @@ service_url(LakeArena *arena, const Properties *properties)
 	return endpoint;
 }
 
+/*
+ * Makes a download return the stored bytes.  Otherwise GCS decompresses an object that has
+ * "Content-Encoding: gzip", and ignores the range.
+ */
+static HttpRequest
+without_transcoding(LakeArena *arena, HttpRequest request)
+{
+	http_header_set(arena, &request.headers, "Accept-Encoding", "gzip");
+	return request;
+}
+
 /* ---- tokens ---- */
 
 /* Resolves the URLs and credentials of the bucket at root, in arena. */
@@ -145,6 +156,12 @@ hmac_check_condition(bool if_absent)
 }
 
 static HttpRequest
+hmac_get(RemoteBucket *remote, LakeArena *arena, const char *key)
+{
+	return without_transcoding(arena, s3_dialect.get(remote, arena, key));
+}
+
+static HttpRequest
 hmac_put(RemoteBucket *remote, LakeArena *arena, const char *key, LakeBytes bytes,
 		 bool if_absent)
 {
@@ -169,6 +186,7 @@ gcs_substitute(const Properties *properties)
 		return NULL;
 	hmac_dialect = s3_dialect;
 	hmac_dialect.open = hmac_open;
+	hmac_dialect.get = hmac_get;
 	hmac_dialect.put = hmac_put;
 	hmac_dialect.begin_upload = hmac_begin_upload;
 	hmac_dialect.remove_batch = NULL;
@@ -287,11 +305,9 @@ object_url(const GcsBucket *bucket, LakeArena *arena, const char *key)
 static HttpRequest
 gcs_get(RemoteBucket *remote, LakeArena *arena, const char *key)
 {
-	return (HttpRequest)
-	{
-		.method = "GET",
-			.url = url_add_query(arena, object_url(remote, arena, key), "alt", "media")
-	};
+	const char *url = url_add_query(arena, object_url(remote, arena, key), "alt", "media");
+
+	return without_transcoding(arena, (HttpRequest) {.method = "GET", .url = url});
 }
 
 /* objects.insert */

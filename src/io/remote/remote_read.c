@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/cache.h"
 #include "base/long_copy.h"
+#include "base/text.h"
 #include "io/cache_access.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
@@ -101,9 +102,10 @@ start_get(StoreBackend *backend, LakeArena *arena, const char *path, const char 
 [[noreturn]] static void
 throw_wrong_range(const RemoteCall *call)
 {
-	lake_throw(LAKE_ERROR_IO,
-			   "could not read file \"%s\": server did not return the requested range",
-			   call->path);
+	lake_throw_hint(LAKE_ERROR_IO,
+					"Some services ignore ranges if an object is stored with Content-Encoding gzip.",
+					"could not read file \"%s\": server did not return the requested range",
+					call->path);
 }
 
 /*
@@ -155,6 +157,25 @@ is_empty_object(const HttpResponse *response)
 		(response->status == 206 && response->body.len == 0);
 }
 
+static bool
+is_gzip_encoded(const HttpResponse *response)
+{
+	const char *encoding = http_header_get(&response->headers, "Content-Encoding");
+
+	return encoding != NULL && text_equal_ignore_case(encoding, "gzip");
+}
+
+/* Throws if the reader of a file would take its compressed bytes for its contents. */
+static void
+check_encoding(const InputFile *file)
+{
+	if (file->is_gzip_encoded && !file->accepts_gzip &&
+		strstr(location_name(file->location), ".gz") == NULL)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Upload the file again without that encoding.",
+						"cannot read file \"%s\" because it is stored with Content-Encoding gzip",
+						file->location);
+}
+
 static ObjectHead
 copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 {
@@ -163,6 +184,7 @@ copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 	const char *etag = http_header_get(&call->response->headers, "ETag");
 
 	head.etag = etag == NULL ? NULL : lake_strdup(arena, etag);
+	head.is_gzip_encoded = is_gzip_encoded(call->response);
 	head.status.etag = remote_response_etag(arena, call);
 	head.status.requested_ms = call->response->requested_ms;
 	head.status.path = lake_strdup(arena, call->path);
@@ -199,6 +221,7 @@ remote_input_create(LakeArena *arena, const char *path, const ObjectHead *head)
 	input->path = lake_strdup(arena, path);
 	input->head = head->bytes;
 	input->base.size = head->status.size;
+	input->base.is_gzip_encoded = head->is_gzip_encoded;
 	input->base.requested_ms = head->status.requested_ms;
 	input->base.version = input->seen_version = head->status.version;
 	return &input->base;
@@ -229,6 +252,7 @@ copy_from_head(const ReadRange *range)
 {
 	const RemoteInput *input = (const RemoteInput *) range->file;
 
+	check_encoding(range->file);
 	if (range->offset + range->len > input->head.len)
 		return false;
 	memcpy(range->dst, input->head.data + range->offset, range->len);
@@ -311,6 +335,8 @@ finish_range(RemoteCall *call, const ReadRange *range)
 
 	if (remote_call_wait(call) == REMOTE_ABSENT)
 		store_throw_missing(range->file->backend, "file", location);
+	input->base.is_gzip_encoded |= http_succeeded(call->response) && is_gzip_encoded(call->response);
+	check_encoding(&input->base);
 	if (input->base.etag != NULL && has_other_version(call, input->base.etag))
 		call = confirm_version(call, range);
 	if (call->response->status != HTTP_RANGE_NOT_SATISFIABLE)

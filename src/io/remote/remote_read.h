@@ -12,6 +12,7 @@ typedef struct ObjectHead
 	LakeFileStatus status;
 	LakeBytes	bytes;
 	const char *etag;			/* or NULL */
+	bool		is_gzip_encoded;
 } ObjectHead;
 
 /*
