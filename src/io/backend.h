@@ -147,6 +147,7 @@ typedef struct ListRequest
 	LakeNameFilter filter;		/* or NULL; a backend may ignore it */
 	const char *after;			/* likewise: omit names up to this one */
 	const OmittedFiles *omitted;	/* or NULL; likewise */
+	bool		is_trial;		/* is the page useless if "after" is ignored? */
 } ListRequest;
 
 typedef struct LakeListEntry

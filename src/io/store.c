@@ -442,7 +442,7 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path, ListOp
 {
 	ListRequest request = {
 		lake_printf(arena, "%s/%s", path, options.prefix == NULL ? "" : options.prefix), true, NULL,
-		options.filter, options.after, options.omitted
+		options.filter, options.after, options.omitted, options.is_after_ignored != NULL
 	};
 	LakeArena  *scratch = lake_arena_create(arena, "lake listing");
 	Listing		listing = {.entries.arena = arena};
@@ -451,6 +451,8 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path, ListOp
 	for (int pages = 1;; pages++)
 	{
 		ListPage	page = backend->ops->list(backend, scratch, &request);
+		bool		ignores_after = request.after != NULL && page.count > 0 &&
+			strcmp(page.entries[0].name, request.after) < 0;
 		const char *shortcut;
 
 		lake_check_interrupts();
@@ -460,6 +462,11 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path, ListOp
 			lake_throw(LAKE_ERROR_LIMIT,
 					   "listing of \"%s\" has more than %d entries or %d pages",
 					   path, LAKE_MAX_LIST_ENTRIES, MAX_LIST_PAGES);
+		if (ignores_after && options.is_after_ignored != NULL)
+		{
+			*options.is_after_ignored = true;
+			break;
+		}
 		if (page.next_token == NULL || pages == options.max_pages)
 			break;
 
@@ -467,8 +474,7 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path, ListOp
 		 * A service that ignores "after" has started over, and would do so
 		 * again.
 		 */
-		if (request.after != NULL && page.count > 0 &&
-			strcmp(page.entries[0].name, request.after) < 0)
+		if (ignores_after)
 			options.skipped = NULL;
 		shortcut = find_shortcut(arena, &page, options.skipped);
 		request.page_token = shortcut != NULL ? NULL : lake_strdup(arena, page.next_token);

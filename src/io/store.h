@@ -203,6 +203,12 @@ typedef struct ListOptions
 	const char *const *skipped;
 	const OmittedFiles *omitted;
 	int			max_pages;		/* return an incomplete result after so many */
+
+	/*
+	 * If the service turns out to ignore "after", set this and return an
+	 * incomplete result
+	 */
+	bool	   *is_after_ignored;
 } ListOptions;
 
 /* The general form of those functions */

@@ -2,8 +2,8 @@
  * Finding the commits and checkpoints of a Delta table.
  *
  * Versions in file names are padded with zeros, so a listing is in version order
- * and can start at the last checkpoint.  Log compaction files are optional, and are
- * not used.
+ * and can start at the last checkpoint.  If a service cannot start a listing at a name, we list
+ * the prefixes from there on.  Log compaction files are optional, and are not used.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +32,9 @@
 /* An older listing may be far behind _last_checkpoint, and is not used as a starting point. */
 #define RESUME_MS	600000
 
+/* The fewest versions that list_by_prefix() asks for at once, as a number of digits */
+#define MIN_OPEN_DIGITS 2
+
 /* The last result of list_and_keep() for a remote table, in the store's cache */
 typedef struct RecentListing
 {
@@ -39,6 +42,7 @@ typedef struct RecentListing
 	LogListing	listing;
 	int64_t		statement;
 	int64_t		listed_ms;
+	bool		is_after_ignored;	/* see ListOptions */
 	bool		lacks_etags;	/* did the service omit them? */
 	uint64_t	successor_hash; /* see log_note_commit(); or 0 */
 } RecentListing;
@@ -151,23 +155,80 @@ find_parts(LakeArena *arena, const char *table_location, const LakeListEntry *en
 	return true;
 }
 
-/* Lists the files of version "first" and later ones. */
-static LogListing
-list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t first)
+/*
+ * Lists the log in blocks of versions that share a prefix, starting with the block of "first".
+ * Versions have no gaps, so a block without its last version is the end.  The blocks grow, in case
+ * the end is far away.
+ */
+static LakeListEntry *
+list_by_prefix(LakeArena *arena, ObjectStore *store, const char *log, int64_t first, size_t *total)
 {
+	LAKE_ARRAY(LakeListEntry) files = {.arena = arena};
+	char	   *prefix = lake_printf(arena, "%020lld", (long long) first);
+	size_t		len = VERSION_DIGITS - MIN_OPEN_DIGITS;
+
+	for (;;)
+	{
+		LakeListEntry *entries;
+		size_t		count;
+		int64_t		last = -1;
+
+		prefix[len] = '\0';
+		if (!lake_store_list_matching(store, arena, log, prefix, NULL, &entries, &count))
+			break;
+		for (size_t i = 0; i < count; i++)
+		{
+			lake_array_append(&files, entries[i]);
+			if (log_name_version(entries[i].name) > last)
+				last = log_name_version(entries[i].name);
+		}
+		prefix = lake_printf(arena, "%020lld", (long long) last + 1);
+		if (last < 0 || strspn(prefix + len, "0") != VERSION_DIGITS - len)
+			break;
+		while (prefix[len - 1] == '0')
+			len--;
+	}
+	*total = files.count;
+	return files.items;
+}
+
+/*
+ * Returns the files of version "first" and later ones, and possibly some earlier ones.
+ * *is_after_ignored tells what is known about the service, and is updated.
+ */
+static LakeListEntry *
+list_files(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t first,
+		   bool *is_after_ignored, size_t *count)
+{
+	const char *log = location_join(arena, table_location, DELTA_LOG_DIRECTORY);
+	ListOptions options = {
+		.after = first == 0 ? NULL : lake_printf(arena, "%020lld", (long long) first),
+		.is_after_ignored = is_after_ignored
+	};
 	LakeListEntry *entries = NULL;
+
+	if ((first == 0 || !*is_after_ignored) &&
+		!lake_store_list_with(store, arena, log, options, &entries, count))
+		*count = 0;
+	if (first > 0 && *is_after_ignored)
+		return list_by_prefix(arena, store, log, first, count);
+	return entries;
+}
+
+/* Finds the commits and checkpoints among the result of list_files(). */
+static LogListing
+list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t first,
+		  bool *is_after_ignored)
+{
 	size_t		count;
+	LakeListEntry *entries = list_files(arena, store, table_location, first, is_after_ignored,
+										&count);
 	LAKE_ARRAY(LogCommit) commits;
 	LAKE_ARRAY(LogCheckpoint) checkpoints;
 	int64_t		last_checkpoint = -1;
 
 	lake_array_init(&commits, arena);
 	lake_array_init(&checkpoints, arena);
-	if (!lake_store_list_after(store, arena,
-							   location_join(arena, table_location, DELTA_LOG_DIRECTORY),
-							   first == 0 ? NULL : lake_printf(arena, "%020lld", (long long) first),
-							   &entries, &count))
-		count = 0;
 	for (size_t i = 0; i < count; i++)
 	{
 		const char *name = entries[i].name;
@@ -218,16 +279,17 @@ log_read_hint(LakeArena *parent, ObjectStore *store, const char *table_location)
 
 static LogListing
 list_from_hint(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version,
-			   int64_t hint)
+			   int64_t hint, bool *is_after_ignored)
 {
 	if (hint > 0 && hint <= version)
 	{
-		LogListing	listing = list_from(arena, store, table_location, hint);
+		LogListing	listing = list_from(arena, store, table_location, hint, is_after_ignored);
+		const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
 
-		if (log_find_checkpoint(&listing, version) != NULL)
+		if (checkpoint != NULL && checkpoint->version >= hint)
 			return listing;
 	}
-	return list_from(arena, store, table_location, 0);
+	return list_from(arena, store, table_location, 0, is_after_ignored);
 }
 
 /* ---- reusing a listing ---- */
@@ -286,9 +348,12 @@ list_and_keep(LakeArena *holder, ObjectStore *store, const char *table_location,
 	uint64_t	identity = identify_log(holder, store, table_location);
 	LakeArena  *entry = lake_arena_create(holder, recent_kind);
 	RecentListing *recent = lake_alloc(entry, sizeof *recent);
+	const RecentListing *previous = find_recent(holder, store, table_location, RESUME_MS);
 
 	recent->arena = entry;
-	recent->listing = list_from_hint(entry, store, table_location, version, hint);
+	recent->is_after_ignored = previous != NULL && previous->is_after_ignored;
+	recent->listing = list_from_hint(entry, store, table_location, version, hint,
+									 &recent->is_after_ignored);
 	if (identity != 0)
 	{
 		recent->lacks_etags = recent->listing.file_count > 0 &&

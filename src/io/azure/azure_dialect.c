@@ -30,6 +30,8 @@ typedef struct AzureContainer
 	LakeArena  *arena;
 	const char *account;
 	const char *url;			/* without a final slash */
+	bool		is_onelake;
+	bool		is_public;		/* is it reached without a custom endpoint? */
 	bool		is_named_twice; /* does the endpoint seem to include the
 								 * container's name? */
 
@@ -40,10 +42,11 @@ typedef struct AzureContainer
 	OAuth2Grant *principal;
 } AzureContainer;
 
-#define API_VERSION			"2021-12-02"
+#define API_VERSION			"2023-11-03"
 #define PUBLIC_DOMAIN		"core.windows.net"
 #define ONELAKE_DOMAIN		"fabric.microsoft.com"
 #define ONELAKE_ACCOUNT		"onelake"
+#define TRIAL_PAGE_SIZE		"50"
 #define HEX_DIGITS			"0123456789abcdef"
 #define LABEL_CHARS			"abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -239,6 +242,8 @@ azure_container_open(LakeArena *arena, const char *root, const Properties *prope
 
 	container->arena = arena;
 	container->account = parts.account;
+	container->is_onelake = parts.is_onelake;
+	container->is_public = properties_get(properties, "adls.endpoint") == NULL;
 	container->url = url_join(arena, endpoint, parts.container);
 	container->is_named_twice = endpoint_has_name(arena, endpoint, &parts);
 	container->sas = find_account_token(arena, properties, "adls.sas-token", &parts);
@@ -276,7 +281,7 @@ append_canonical_headers(LakeArena *arena, LakeBuffer *out, const HttpHeaders *h
 
 /*
  * See "Authorize with Shared Key" in the Azure Storage REST API reference.  The
- * names of our x-ms headers and parameters are unique and in lower case.
+ * names of our x-ms headers and parameters are unique, and the former are in lower case.
  */
 static const char *
 shared_key_signature(const AzureContainer *container, LakeArena *arena,
@@ -306,6 +311,8 @@ shared_key_signature(const AzureContainer *container, LakeArena *arena,
 	}
 	append_canonical_headers(arena, &text, &headers);
 	buffer_printf(&text, "/%s%s", container->account, url.path);
+	for (size_t i = 0; i < count; i++)
+		parameters[i].name = text_to_lower(arena, parameters[i].name);
 	url_sort_parameters(parameters, count);
 	for (size_t i = 0; i < count; i++)
 		buffer_printf(&text, "\n%s:%s", parameters[i].name, parameters[i].value);
@@ -474,7 +481,10 @@ azure_remove(RemoteBucket *remote, LakeArena *arena, const char *key)
 
 /* ---- listing ---- */
 
-/* List Blobs */
+/*
+ * List Blobs.  Emulators may ignore startFrom.  OneLake does not get it, because it has answered
+ * with an empty listing if a workspace is given by name.
+ */
 static HttpRequest
 azure_list(RemoteBucket *remote, LakeArena *arena, const ListRequest *list)
 {
@@ -485,6 +495,14 @@ azure_list(RemoteBucket *remote, LakeArena *arena, const ListRequest *list)
 	url = url_add_query(arena, url, "prefix", list->prefix[0] != '\0' ? list->prefix : NULL);
 	url = url_add_query(arena, url, "delimiter", list->is_delimited ? "/" : NULL);
 	url = url_add_query(arena, url, "marker", list->page_token);
+	if (list->after != NULL && list->page_token == NULL)
+	{
+		if (!container->is_onelake)
+			url = url_add_query(arena, url, "startFrom",
+								lake_printf(arena, "%s%s", list->prefix, list->after));
+		if (list->is_trial && (container->is_onelake || !container->is_public))
+			url = url_add_query(arena, url, "maxresults", TRIAL_PAGE_SIZE);
+	}
 	return (HttpRequest) {.method = "GET", .url = url};
 }
 
