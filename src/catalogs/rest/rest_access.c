@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/cache.h"
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_access.h"
@@ -38,6 +39,15 @@ typedef struct Grant
 	int64_t		received_ms;
 	int64_t		renew_ms;		/* when to ask for new credentials */
 } Grant;
+
+/* A loaded table, in the store's cache, which the catalog can confirm instead of sending it again */
+typedef struct TaggedTable
+{
+	const char *etag;
+	TableHandle handle;
+} TaggedTable;
+
+static const char tagged_kind[] = "REST catalog table";
 
 /* Returns the grant with the longest prefix of a normalized path, or NULL. */
 static Grant *
@@ -185,10 +195,10 @@ rest_access_accepts_delegation(const RestAccess *access)
 
 /*
  * Requests a table's metadata and access to its files.  The specification allows a list
- * in the header, but Gravitino does not, so by default we name one mechanism.
+ * in the header, but Gravitino does not, so by default we name one mechanism.  known can be NULL.
  */
 static const HttpResponse *
-get_table(RestAccess *access, LakeArena *arena, TableIdent ident)
+get_table(RestAccess *access, LakeArena *arena, TableIdent ident, const TaggedTable *known)
 {
 	RestClient *client = access->client;
 	const char *route = rest_table_route(client, arena, ident);
@@ -196,6 +206,8 @@ get_table(RestAccess *access, LakeArena *arena, TableIdent ident)
 	const char *chosen = properties_get(access->properties, "rest.access-delegation");
 	const HttpResponse *response;
 
+	if (known != NULL)
+		http_header_set(arena, &request.headers, "If-None-Match", known->etag);
 	if (rest_access_accepts_delegation(access))
 		http_header_set(arena, &request.headers, "X-Iceberg-Access-Delegation",
 						chosen != NULL ? chosen : "vended-credentials");
@@ -308,21 +320,79 @@ accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes b
 	return handle;
 }
 
+static const char *
+tagged_key(RestAccess *access, LakeArena *arena, TableIdent ident)
+{
+	return lake_printf(arena, "%s %s", rest_client_identity(access->client),
+					   rest_table_route(access->client, arena, ident));
+}
+
+/* Returns the table as this process last loaded it with these credentials, pinned for holder, or NULL. */
+static const TaggedTable *
+find_tagged(RestAccess *access, LakeArena *holder, TableIdent ident)
+{
+	LakeCache  *cache = access->store->cache;
+
+	return cache == NULL ? NULL :
+		cache_find(cache, holder, tagged_kind, tagged_key(access, holder, ident), 0);
+}
+
+/*
+ * Returns the table that a response to get_table() has sent or confirmed, valid until arena is
+ * reset.  The credentials of a confirmed table keep their age, and are renewed like any others.
+ */
+static TableHandle
+accept_readable(RestAccess *access, LakeArena *arena, TableIdent ident, const TaggedTable *known,
+				const HttpResponse *response)
+{
+	const char *etag = http_header_get(&response->headers, "ETag");
+	TableHandle handle;
+
+	if (response->status == HTTP_NOT_MODIFIED && known != NULL &&
+		rest_access_adopt(access, ident, &known->handle))
+		return known->handle;
+	rest_check(access->client, arena, response, "load table", rest_table_name(arena, ident));
+	handle = accept_table(access, arena, ident, response->body, true);
+	if (etag != NULL && access->store->cache != NULL)
+	{
+		LakeArena  *entry = lake_arena_create(arena, tagged_kind);
+		TaggedTable *tagged = lake_alloc(entry, sizeof *tagged);
+
+		*tagged = (TaggedTable) {lake_strdup(entry, etag), handle_copy(entry, &handle)};
+		cache_add(access->store->cache, arena, tagged_kind, tagged_key(access, arena, ident), 0,
+				  entry, tagged);
+	}
+	return handle;
+}
+
+typedef enum LoadPurpose
+{
+	LOAD_TO_READ,
+	LOAD_TO_RENEW,				/* likewise, but with new credentials */
+	LOAD_TO_FIND
+} LoadPurpose;
+
 static bool
-load_table(RestAccess *access, LakeArena *arena, TableIdent ident, bool is_read,
+load_table(RestAccess *access, LakeArena *arena, TableIdent ident, LoadPurpose purpose,
 		   TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "REST request");
-	RestClient *client = access->client;
-	const HttpResponse *response = get_table(access, scratch, ident);
-	bool		found = !rest_is_missing(scratch, response);
+	const TaggedTable *known = purpose == LOAD_TO_READ ? find_tagged(access, scratch, ident) : NULL;
+	const HttpResponse *response = get_table(access, scratch, ident, known);
+	bool		found = !rest_is_missing_table(scratch, response);
 
 	if (found)
 	{
 		TableHandle loaded;
 
-		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
-		loaded = accept_table(access, scratch, ident, response->body, is_read);
+		if (purpose != LOAD_TO_FIND)
+			loaded = accept_readable(access, scratch, ident, known, response);
+		else
+		{
+			rest_check(access->client, scratch, response, "load table",
+					   rest_table_name(scratch, ident));
+			loaded = accept_table(access, scratch, ident, response->body, false);
+		}
 		*handle = handle_copy(arena, &loaded);
 	}
 	lake_arena_destroy(scratch);
@@ -332,24 +402,24 @@ load_table(RestAccess *access, LakeArena *arena, TableIdent ident, bool is_read,
 bool
 rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
 {
-	return load_table(access, arena, ident, true, handle);
+	return load_table(access, arena, ident, LOAD_TO_READ, handle);
 }
 
 bool
 rest_access_find(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
 {
-	return load_table(access, arena, ident, false, handle);
+	return load_table(access, arena, ident, LOAD_TO_FIND, handle);
 }
 
 const HttpResponse *
 rest_access_try_load(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
 {
-	const HttpResponse *response = get_table(access, arena, ident);
+	const TaggedTable *known = find_tagged(access, arena, ident);
+	const HttpResponse *response = get_table(access, arena, ident, known);
 
 	if (rest_is_refused(arena, response))
 		return response;
-	rest_check(access->client, arena, response, "load table", rest_table_name(arena, ident));
-	*handle = accept_table(access, arena, ident, response->body, true);
+	*handle = accept_readable(access, arena, ident, known, response);
 	return NULL;
 }
 
@@ -397,7 +467,7 @@ renew(RestAccess *access, LakeArena *arena, Grant *grant)
 	if (grant->is_delta)
 		access->renew_delta(access, scratch, ident);
 	else
-		(void) rest_access_load(access, scratch, ident, &handle);
+		(void) load_table(access, scratch, ident, LOAD_TO_RENEW, &handle);
 	if (grant->renew_ms <= lake_now_ms())
 		grant->renew_ms = lake_now_ms() + RENEWAL_MARGIN_MS;
 	lake_arena_destroy(scratch);

@@ -156,7 +156,7 @@ rest_drop(RestClient *client, LakeArena *arena, TableIdent ident, bool purge)
 									  "purgeRequested", purge ? "true" : "false");
 	const HttpResponse *response = rest_call(client, arena, "DELETE", route, NULL);
 
-	if (rest_is_missing(arena, response) && !response->is_ambiguous)
+	if (rest_is_missing_table(arena, response) && !response->is_ambiguous)
 		return false;
 	rest_check_change(client, arena, response, "drop table", rest_table_name(arena, ident));
 	return true;

@@ -248,6 +248,13 @@ rest_is_missing(LakeArena *arena, const HttpResponse *response)
 	return error.type != NULL && strstr(error.type, "Warehouse") == NULL;
 }
 
+bool
+rest_is_missing_table(LakeArena *arena, const HttpResponse *response)
+{
+	return rest_is_missing(arena, response) &&
+		strcmp(rest_parse_error(arena, response->body).type, "NotFoundException") != 0;
+}
+
 /* A 403 that is not the catalog's own comes from a gateway that rejects the credentials. */
 bool
 rest_is_refused(LakeArena *arena, const HttpResponse *response)

@@ -81,6 +81,9 @@ extern const HttpResponse *rest_call(RestClient *client, LakeArena *arena,
 /* Does the catalog itself, rather than a proxy, report a missing object? */
 extern bool rest_is_missing(LakeArena *arena, const HttpResponse *response);
 
+/* Likewise for an Iceberg table.  A NotFoundException means that only its metadata file is gone. */
+extern bool rest_is_missing_table(LakeArena *arena, const HttpResponse *response);
+
 /*
  * Has the catalog refused this particular request?  That excludes outages, throttling and
  * rejected credentials, which would make other requests fail too.

@@ -36,7 +36,7 @@ check_missing(UnityCatalog *unity, LakeArena *arena, TableIdent ident, const Htt
 	const char *name = rest_table_name(arena, ident);
 	StoreError	error;
 
-	if (!rest_is_missing(arena, iceberg))
+	if (!rest_is_missing_table(arena, iceberg))
 		rest_check(client, arena, delta->status == 403 ? delta : iceberg, "load table", name);
 	if (strings_equal(rest_parse_error(arena, delta->body).type, "UnsupportedTableFormatException"))
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,

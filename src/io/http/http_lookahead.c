@@ -122,7 +122,9 @@ send_early(LakeArena *scratch, const HttpOptions *options, const HttpRequest *re
 static bool
 is_usable(LakeArena *arena, const HttpRequest *request, const HttpResponse *response)
 {
-	return response != NULL && (http_succeeded(response) || response->status == 404) &&
+	return response != NULL &&
+		(http_succeeded(response) || response->status == HTTP_NOT_MODIFIED ||
+		 response->status == 404) &&
 		(request->max_body == 0 || response->body.len <= request->max_body) &&
 		(request->should_retry == NULL ||
 		 request->should_retry(request->arg, arena, response) == HTTP_NO_RETRY);

@@ -8,6 +8,8 @@
 
 #define HTTP_DEFAULT_MAX_BODY ((size_t) 16 << 20)
 
+#define HTTP_NOT_MODIFIED 304
+
 /* Transport settings.  Zero or NULL selects the default. */
 typedef struct HttpOptions
 {
