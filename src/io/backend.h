@@ -70,7 +70,7 @@ typedef struct InputFile
 	/*
 	 * Does the object have "Content-Encoding: gzip"?  That is known if it was
 	 * opened without its size.  Reads return the stored bytes, and fail unless
-	 * the reader sets accepts_gzip or the file's name announces gzip.
+	 * lake_file_open_stream() has set accepts_gzip or the name announces gzip.
 	 */
 	bool		is_gzip_encoded;
 	bool		accepts_gzip;

@@ -141,8 +141,10 @@ open_cached(ObjectStore *store, LakeArena *arena, const char *location, int64_t 
 	if (!can_trust_size(&resolved, size))
 		size = cached_size(&resolved, arena);
 	file = open_direct(&resolved, arena, location, size);
-	if (file == NULL)
-		return NULL;
+
+	/* The cache would not remember the encoding. */
+	if (file == NULL || file->is_gzip_encoded)
+		return file;
 	if (size == LAKE_SIZE_UNKNOWN && resolved.etag != NULL &&
 		file->version != object_version_hash(resolved.etag, (uint64_t) resolved.size))
 		return file;
@@ -269,6 +271,20 @@ lake_file_open(ObjectStore *store, LakeArena *arena, const char *location,
 
 	if (file == NULL)
 		throw_missing(store, arena, location, what);
+	return file;
+}
+
+InputFile *
+lake_file_open_stream(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	const ObjectVersion *listed = object_version_find(store, location);
+	InputFile  *file = listed != NULL && listed->etag != NULL ?
+		open_cached(store, arena, location, LAKE_SIZE_UNKNOWN, FILE_DATA) :
+		lake_file_find(store, arena, location);
+
+	if (file == NULL)
+		throw_missing(store, arena, location, "file");
+	file->accepts_gzip = file->is_gzip_encoded;
 	return file;
 }
 

@@ -25,6 +25,12 @@ extern InputFile *lake_file_open(ObjectStore *store, LakeArena *arena,
 								 const char *location, const char *what);
 
 /*
+ * Like lake_file_open(), for a reader that starts at the beginning, and that decompresses the file
+ * if it has is_gzip_encoded.
+ */
+extern InputFile *lake_file_open_stream(ObjectStore *store, LakeArena *arena, const char *location);
+
+/*
  * Opens a file of a table through the disk cache.  size is in bytes, as recorded in
  * metadata; 0 or less means unknown.  A missing file may be noticed only by a read, or never.
  */

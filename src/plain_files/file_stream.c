@@ -61,10 +61,9 @@ file_stream_open(LakeArena *arena, ObjectStore *store, const char *location, int
 	if (size == 0 && codec != CODEC_NONE)
 		lake_throw(LAKE_ERROR_CORRUPT, "compressed file \"%s\" is empty", location);
 	stream->arena = arena;
-	stream->file = lake_file_open(store, arena, location, "file");
+	stream->file = lake_file_open_stream(store, arena, location);
 	if (size != LAKE_SIZE_UNKNOWN && (uint64_t) size != stream->file->size)
 		lake_throw(LAKE_ERROR_IO, "file \"%s\" has changed since it was listed", location);
-	stream->file->accepts_gzip = true;
 	stream->decoder = codec_stream_decoder(arena, stream->file->is_gzip_encoded ? CODEC_GZIP : codec);
 	return stream;
 }
