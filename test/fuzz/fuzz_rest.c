@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogs/rest/rest_endpoint.h"
 #include "catalogs/rest/rest_grant.h"
 #include "catalogs/rest/rest_signer.h"
 #include "catalogs/unity/unity_response.h"
@@ -44,6 +45,7 @@ check_grants(LakeArena *arena, RestTable table)
 	Properties *grants = properties_create(arena);
 
 	properties_overlay_json(grants, rest_grants_build(arena, &table, NULL));
+	(void) rest_endpoints_find(arena, &table, NULL);
 	for (int i = 0; i < grants->count; i++)
 	{
 		if (location_has_scheme(grants->items[i].key, "file"))

@@ -4,13 +4,17 @@ Servers: s3 azurite gcs
 """
 
 import base64
+import gzip
+import hashlib
 import json
 import os
 import re
 import subprocess
 import tempfile
+import threading
 import time
 import urllib.parse
+import urllib.request
 
 import harness
 from scripted_catalog import ScriptedCatalog
@@ -142,6 +146,19 @@ class CloudTests:
             self.assertEqual(self.connect().value("SELECT sum(id) FROM p"), 3)
         self.assertEqual(self.requests(r"GET .*a\.parquet"), [])
 
+    def test_content_encoding(self):
+        directory = f"{self.root}/{self.name}/encoded"
+        rows = b"".join(b"%d,%s\n" % (i, hashlib.md5(b"%d" % i).hexdigest().encode()) for i in range(100000))
+        self.put_encoded(f"{self.name}/encoded/a.csv", gzip.compress(rows, 1))
+        self.put_encoded(f"{self.name}/a.parquet", gzip.compress(b"PAR1" * 100))
+        self.db.run(f"""RESET lakefdw.enable_cache; CREATE TABLE loaded (id int, v text);
+            COPY loaded FROM '{directory}' (FORMAT csv, SERVER '{self.name}');
+            CREATE FOREIGN TABLE c (id int, v text) SERVER {self.name} OPTIONS (format 'csv', location '{directory}')""")
+        for table in "loaded", "c", "c":
+            self.assertEqual(self.db.value(f"SELECT count(DISTINCT id) FROM {table}"), 100000)
+        self.assertFails(f"COPY loaded FROM '{self.root}/{self.name}/a.parquet' (SERVER '{self.name}')",
+                         "0A000", "Content-Encoding gzip")
+
     def test_delta(self):
         def race(handler):
             """Let another writer create the version first, with a commit that adds nothing."""
@@ -233,9 +250,44 @@ class Azure(CloudTests, harness.LakeTest):
             "grant_type": "client_credentials", "client_id": "id",
             "client_secret": "a&test-secret", "scope": "https://storage.azure.com/.default"}
 
+    def put_encoded(self, key, data):
+        urllib.request.urlopen(urllib.request.Request(
+            f"{self.endpoint}/{CONTAINER}/{key}?{SAS}", data, method="PUT",
+            headers={"x-ms-blob-type": "BlockBlob", "x-ms-blob-content-encoding": "gzip"}))
+
+    def test_overlapping_exports(self):
+        """The second export stages all of its blocks before the first is complete."""
+        def export(letter):
+            return (f"COPY (SELECT repeat('{letter}', 999) FROM generate_series(1, 9000)) "
+                    f"TO '{self.root}/{self.name}/a.csv' (SERVER '{self.name}')")
+
+        def first(handler):
+            rivals.append(self.connect().start(export("b")))
+            staged.wait(harness.TIMEOUT)
+            handler.respond(*handler.forward())
+            completed.set()
+
+        def second(handler):
+            staged.set()
+            completed.wait(harness.TIMEOUT)
+            handler.respond(*handler.forward())
+
+        rivals, staged, completed = [], threading.Event(), threading.Event()
+        self.store.inject("PUT .*comp=blocklist", first)
+        self.store.inject("PUT .*comp=blocklist", second)
+        self.db.run(export("a"))
+        self.assertEqual(rivals[0].result().pgcode, "58P02")
+        self.db.run(f"CREATE TABLE loaded (v text); COPY loaded FROM '{self.root}/{self.name}/a.csv' (SERVER '{self.name}')")
+        self.assertEqual(self.db.run("SELECT left(v, 1), count(*) FROM loaded GROUP BY 1"), [("a", 9000)])
+
     def test_shared_key(self):
         self.use({"azure_account_key": os.environ["AZURITE_KEY"]})
         self.assertSum(3)
+        self.db.run(f"""CREATE FOREIGN TABLE d (id int) SERVER {self.name} OPTIONS (format 'delta', create_if_missing 'true',
+            location '{self.root}/{self.name}/d', properties '{{"delta.checkpointInterval": "1"}}');
+            INSERT INTO d VALUES (1)""")
+        self.assertEqual(self.connect().run("TABLE d"), [(1,)])
+        self.assertTrue(self.requests("GET .*startFrom"))
         self.use({"azure_account_key": "d3Jvbmc="})
         self.assertFails(SUM, "28000", "403")
 
@@ -330,6 +382,12 @@ class Gcs(CloudTests, harness.LakeTest):
                 and claims.pop("iat") <= time.time() < claims.pop("exp")
                 and claims == {"iss": "a@example.com", "aud": "https://oauth2.googleapis.com/token",
                                "scope": "https://www.googleapis.com/auth/devstorage.read_write"})
+
+    def put_encoded(self, key, data):
+        query = urllib.parse.urlencode({"uploadType": "media", "name": key, "contentEncoding": "gzip"})
+        urllib.request.urlopen(urllib.request.Request(
+            f"{self.endpoint}/upload/storage/v1/b/{os.environ['GCS_BUCKET']}/o?{query}", data,
+            {"Content-Type": "application/octet-stream"}))
 
     def test_invalid_service_account_key(self):
         for key in "{}", '{"client_email": "a", "private_key": "test-secret"}':

@@ -294,6 +294,7 @@ class Rejections:
         return rule
 
     def test_rejection_of_an_applied_commit(self):
+        self.alter_server("max_attempts '8'")
         for status in 400, 401, 403, 409, 419, 422, 429:
             with self.subTest(status=status):
                 rule = self.reject_commit(status, applied=True)
@@ -330,6 +331,7 @@ class Rejections:
             delayed.append(handler.postpone())
             handler.fault_status(429)
 
+        self.alter_server("max_attempts '8'")
         for status in 429, 403:
             self.proxies[-1].inject(self.COMMIT, throttle)
             self.proxies[-1].inject(self.COMMIT, "status", status=status, times=None)

@@ -41,6 +41,8 @@ class GlueRecords(harness.LakeTest):
                 result = {"Database": {}}
             case "GetDatabases":
                 result = {"DatabaseList": [{"Name": name} for name in (*self.failures, "sales")]}
+            case "DeleteTable":
+                del self.records[body["Name"]]
             case "CreateTable" | "UpdateTable":
                 self.records[body["TableInput"]["Name"]] = body["TableInput"] | {"VersionId": "1"}
         return handler.respond(200, {}, json.dumps(result).encode())
@@ -114,6 +116,16 @@ class GlueRecords(harness.LakeTest):
         self.db.run(f"""SELECT lake.register_table('{self.name}', 'sales.u',
                                                    '{self.records["t"]["Parameters"]["metadata_location"]}')""")
         self.assertIn("u", self.records)
+
+    def test_link_is_dropped_but_not_purged(self):
+        drop = f"SELECT lake.drop_table('{self.name}', 'sales.link', purge => %s)"
+        self.db.run("INSERT INTO t VALUES (1); DROP FOREIGN TABLE t")
+        target = self.records.pop("t")
+        for member in "TargetTable", "FederatedTable":
+            self.records["link"] = target | {"Name": "link", member: {"Name": "t"}}
+            self.assertFails(drop % "true", "0A000", "only a link.*without purge")
+            self.db.run(drop % "false")
+            self.assertEqual(self.records, {})
 
     def test_other_failures_are_errors(self):
         self.failures = {"closed": "AccessDeniedException", "next": "ExpiredTokenException"}

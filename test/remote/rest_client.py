@@ -8,6 +8,7 @@ import os
 import re
 import threading
 import time
+import uuid
 
 import harness
 import s3_client
@@ -258,6 +259,7 @@ class Listings(RestTest):
             self.rest.inject("GET .*/tables/t", "status", times=None, status=status, body=body)
             self.assertEqual(self.listing(), [("t", True)])
         self.rest.clear()
+        self.alter("max_attempts '8'")
         self.rest.inject("GET .*/tables/t", "status", times=None, status=503)
         self.assertFails(f"SELECT lake.tables('{self.name}')", "58030")
 
@@ -441,6 +443,133 @@ class Commits(RestTest):
         self.assertEqual(self.db.run(f"SELECT ({SUM}), id FROM u"), [(13, 5)])
 
 
+class Repeats(RestTest):
+    def busy(self, pattern=COMMIT, **arguments):
+        self.rest.inject(pattern, "status", status=503, headers={"Retry-After": "0"}, **arguments)
+
+    def statuses(self):
+        return [entry.status for entry in self.requests(COMMIT)]
+
+    def test_invited_repeat_is_applied_once(self):
+        for applied, statuses in (False, [503, 200]), (True, [503, 409]):
+            self.rest.clear()
+            self.busy(applied=applied)
+            self.db.run(INSERT)
+            self.assertEqual(self.statuses(), statuses)
+        self.assertSum(23)
+
+    def test_repeat_loses_to_another_writer(self):
+        def commit_first(handler):
+            self.rest.tables = after
+            handler.respond(*handler.forward())
+
+        before = dict(self.rest.tables)
+        self.connect().run(INSERT)
+        after, self.rest.tables = self.rest.tables, before
+        self.busy()
+        self.rest.inject(COMMIT, commit_first)
+        self.db.run(INSERT)
+        self.assertSum(23)
+
+    def test_refused_repeat_keeps_the_files_of_a_late_first_attempt(self):
+        delayed = []
+
+        def delay(handler):
+            delayed.append((handler.command, handler.path, handler.headers, handler.body))
+            handler.fault_reset()
+
+        self.rest.config["idempotency-key-lifetime"] = "PT30M"
+        for count, status in enumerate((400, 403, 405), 1):
+            self.rest.inject(COMMIT, delay)
+            self.rest.inject(COMMIT, "status", status=status)
+            self.assertFails(INSERT, "08007|58030", "resolve_commits", self.connect())
+            self.rest.serve(*delayed.pop())
+            self.assertSum(3 + 10 * count)
+
+    def test_key_permits_other_repeats(self):
+        self.rest.inject(COMMIT, "status", status=502)
+        self.assertFails(INSERT, "08007")
+        self.assertNotIn("idempotency-key", self.requests(COMMIT)[0].headers)
+        self.db.run(f"SELECT lake.resolve_commits('{self.name}', '0')")
+
+        self.rest.config["idempotency-key-lifetime"] = "PT30M"
+        self.rest.clear()
+        self.rest.inject(COMMIT, "status", status=502)
+        for _ in range(2):
+            self.connect().run(INSERT)
+        first, repeat, second = (entry.headers["idempotency-key"] for entry in self.requests(COMMIT))
+        self.assertEqual((first, uuid.UUID(first).version), (repeat, 7))
+        self.assertNotEqual(first, second)
+        self.assertSum(23)
+
+    def test_refused_repeat_of_a_creation_or_drop_is_unknown(self):
+        self.busy("POST .*/tables$", applied=True)
+        self.assertFails(f"""CREATE FOREIGN TABLE u (id int) SERVER {self.name}
+            OPTIONS (namespace '{self.name}', "table" 'u', create_if_missing 'true')""", "08007")
+        self.busy("DELETE", applied=True)
+        self.assertFails(f"SELECT lake.drop_table('{self.name}', '{self.name}.u')", "08007")
+
+
+class Loads(RestTest):
+    def test_unchanged_table_is_not_sent_again(self):
+        def tag(handler):
+            etag = '"%s"' % self.rest.find([self.name], "t")["metadata-location"]
+            if handler.headers["If-None-Match"] == etag:
+                return handler.respond(304, {}, b"")
+            return handler.respond(200, {"ETag": etag}, handler.forward()[2])
+
+        self.rest.inject(LOAD, tag, times=None)
+        self.assertSum(3)
+        self.assertSum(3)
+        self.assertEqual([entry.status for entry in self.requests(LOAD)], [200, 304])
+
+        # Renewing credentials takes a whole response.
+        self.rest.extra = {"config": WRONG_KEYS}
+        self.log_current_version()
+        self.db.run("SELECT lake.snapshots('t')")
+        self.rest.extra = {"config": KEYS}
+        self.db.run(INSERT)
+        self.assertSum(13)
+
+    def test_lost_metadata_file_is_not_a_missing_table(self):
+        self.rest.inject(LOAD, "status", status=404, code="NotFoundException", times=None)
+        self.assertFails(SUM, "58P01", "could not load table")
+
+
+class Endpoints(RestTest):
+    """The catalog is also the proxy, so requests for a public cloud end there."""
+
+    def setUp(self):
+        super().setUp()
+        self.alter(f"DROP endpoint, proxy '{self.rest.url}'")
+
+    def test_own_keys_need_the_option(self):
+        config = {"s3.endpoint": self.s3.url}
+        purge = f"DROP FOREIGN TABLE t; SELECT lake.drop_table('{self.name}', '{self.name}.t', purge => true)"
+        self.s3.clear()
+        for self.rest.extra in {"config": config}, {"storage-credentials": [{"prefix": "s3", "config": config}]}:
+            for sql in SUM, INSERT, purge:
+                self.assertFails(sql, "42501", "HINT.*option endpoint")
+        self.rest.extra = {"config": config | KEYS}
+        self.assertFails(purge, "42501", "HINT.*option endpoint")
+        self.alter("access_delegation 'none'")
+        self.assertFails(SUM, "42501", "HINT.*option endpoint")
+        self.assertEqual(self.requests("CONNECT") + self.s3.log, [])
+        self.alter(f"endpoint '{self.s3.url}', DROP proxy")
+        self.assertSum(3)
+
+    def test_other_clouds(self):
+        self.alter_mapping("gcs_token 'a', azure_sas_token 'sig=a'")
+        self.alter("azure_account 'a'")
+        for root, key, option in (("gs://b", "gcs.service.host", "gcs_endpoint"),
+                                  ("abfss://c@a.dfs.core.windows.net", "adls.endpoint", "azure_endpoint")):
+            self.alter(f"SET allowed_locations '{self.rest.location},{root}'")
+            self.metadata()["snapshots"][0]["manifest-list"] = f"{root}/list.avro"
+            self.rest.extra = {"config": {key: self.s3.url}}
+            self.assertFails(SUM, "42501", f"HINT.*{option}", self.connect())
+        self.assertEqual(self.requests("CONNECT"), [])
+
+
 class Delegation(RestTest):
     """The user has configured nothing about storage."""
 
@@ -526,6 +655,27 @@ class Delegation(RestTest):
             self.metadata()["location"] = location
             self.rest.extra["storage-credentials"] = [{"prefix": location, "config": KEYS}]
             self.assertFails(SUM, "42501")
+
+    def test_signer_of_a_table(self):
+        def check(handler):
+            bodies.append(json.loads(handler.body))
+            handler.respond(*handler.forward())
+
+        bodies = []
+        self.rest.has_table_signer = True
+        self.rest.extra = {"config": {"s3.remote-signing-enabled": "true"},
+                           "remote-signing-config": {"properties": {"a": "b"}, "headers": {"X-Tenant": ["c"]}}}
+        self.rest.inject("POST .*/sign", check, times=None)
+        self.db.run(INSERT)
+        self.assertSum(13)
+        self.assertEqual({body["properties"]["a"] for body in bodies}, {"b"})
+        self.assertEqual({entry.headers["x-tenant"] for entry in self.requests("POST .*/t/sign")}, {"c"})
+
+    def test_old_signer_is_remembered(self):
+        self.rest.extra["config"] = {"s3.remote-signing-enabled": "true"}
+        self.db.run(INSERT)
+        self.assertSum(13)
+        self.assertEqual(len(self.requests("POST .*/t/sign")), 1)
 
     def test_remote_signing(self):
         config = self.rest.extra["config"] = {"s3.remote-signing-enabled": "true"}

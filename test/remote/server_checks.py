@@ -46,6 +46,7 @@ class Check(CatalogTest):
             self.assertEqual(self.requests("POST|DELETE"), [])
 
     def test_outage(self):
+        self.alter("max_attempts '8'")
         self.refuse("GET", 503)
         self.check(failed=STEPS[:1], skipped=STEPS[1:])
 
@@ -141,6 +142,7 @@ class Sync(CatalogTest):
 
     def test_outage_and_wrong_credentials_are_errors(self):
         self.add_tables("u")
+        self.alter("max_attempts '8'")
         for status, sqlstate in (503, "58030"), (429, "58030"), (401, "28000"):
             self.rest.clear()
             self.refuse("GET .*/tables/u", status)

@@ -98,6 +98,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     do_HEAD = do_PUT = do_POST = do_PATCH = do_DELETE = do_GET
 
+    def do_CONNECT(self):
+        """Log and refuse a tunnel.  As the option "proxy", this shows the hosts of HTTPS requests."""
+        self.entry = LogEntry(f"CONNECT {self.path}", {}, self.client_address[1], time.monotonic())
+        self.server.record(self.entry)
+        self.respond(403, {}, b"")
+
     def control(self, action):
         if action == "inject":
             self.server.inject(**json.loads(self.body))

@@ -115,7 +115,10 @@ class ScriptedCatalog(proxy.Proxy):
     token_lifetime   in seconds
     ignored          actions that are acknowledged but not applied
     tables           LoadTableResults by (namespace levels, name)
+    has_table_signer whether it signs at the route of Iceberg 1.12, or at the earlier one
     """
+
+    has_table_signer = False
 
     def __init__(self):
         super().__init__("http://unused")
@@ -134,7 +137,7 @@ class ScriptedCatalog(proxy.Proxy):
             raise Rejection(401, "NotAuthorizedException", f"invalid token {token}")
         if url.path == "/v1/config":
             return self.config
-        if url.path == "/v1/aws/s3/sign":
+        if url.path == "/v1/aws/s3/sign" and not self.has_table_signer:
             return sign(json.loads(body))
         route = map(urllib.parse.unquote, url.path.removeprefix(f"/v1/{PREFIX}/").split("/"))
         return self.route([method, *route], dict(urllib.parse.parse_qsl(url.query)),
@@ -183,6 +186,11 @@ class ScriptedCatalog(proxy.Proxy):
             case "POST", name:
                 self.tables |= [self.changed(body)]
                 return self.find(levels, name)
+            case "POST", name, "sign" if self.has_table_signer:
+                self.find(levels, name)
+                return sign(body)
+            case "POST", _, _:
+                raise Rejection(400, "BadRequestException", "no such route")
             case "DELETE", name:
                 self.find(levels, name)
                 del self.tables[levels, name]

@@ -141,7 +141,32 @@ errors_are_distinguished(LakeArena *arena)
 				 "clock skew is too large");
 }
 
+static void
+onelake_has_private_links(LakeArena *arena)
+{
+	const char *url = "https://c0ffee.zc0.blob.fabric.microsoft.com/w/k?sig=1";
+
+	CHECK_STRING(URL("abfss://w@c0ffee.zc0.dfs.fabric.microsoft.com", SAS), url);
+	CHECK_STRING(URL("https://c0ffee.zc0.blob.fabric.microsoft.com/w", SAS), url);
+	CHECK_THROWS(LAKE_ERROR_INVALID, "location",
+				 OPEN("abfss://w@c0ffee.zc0.dfs.fabric.microsoft.com.example.com", SAS));
+}
+
+static void
+onelake_is_listed_from_the_start(LakeArena *arena)
+{
+	ListRequest list = {.prefix = "d/", .after = "5", .is_trial = true};
+	RemoteBucket *onelake = OPEN("abfss://w@onelake.dfs.fabric.microsoft.com", SAS);
+
+	CHECK_STRING(strstr(azure_dialect.list(OPEN(ROOT, ACCOUNT, SAS), arena, &list).url, "prefix"),
+				 "prefix=d%2F&startFrom=d%2F5");
+	CHECK_STRING(strstr(azure_dialect.list(onelake, arena, &list).url, "prefix"),
+				 "prefix=d%2F&maxresults=50");
+}
+
 static const UnitTest tests[] = {
+	UNIT(onelake_has_private_links),
+	UNIT(onelake_is_listed_from_the_start),
 	UNIT(location_cannot_choose_a_host),
 	UNIT(credentials_belong_to_one_account),
 	UNIT(onelake_needs_no_options),

@@ -471,7 +471,46 @@ guarded_requests_do_not_throw(LakeArena *arena)
 	CHECK(server->request_count < 10);
 }
 
+static HttpRetry
+is_throttled(void *arg, LakeArena *arena, const HttpResponse *response)
+{
+	(void) arg;
+	(void) arena;
+	return response->status == 400 ? HTTP_THROTTLED : HTTP_NO_RETRY;
+}
+
+static void
+throttling_is_limited_by_time(LakeArena *arena)
+{
+	TestServer *server = TEST_SERVER(arena, {.status = 429}, {.status = 503}, {.status = 400},
+									 {.status = 500});
+	TestServer *busy = TEST_SERVER(arena, {.status = 503});
+	HttpRequest request = {.method = "GET", .url = server->url, .should_retry = is_throttled};
+
+	CHECK_INT(http_perform(arena, &(HttpOptions) {.backoff_ms = 1}, &request)->attempts, 3 + 8);
+	CHECK_INT(get(arena, &(HttpOptions) {.backoff_ms = 1, .deadline_ms = 50}, busy->url)->status, 503);
+	CHECK_INT(get(arena, &(HttpOptions) {.backoff_ms = 1, .max_attempts = 2}, busy->url)->attempts, 2);
+}
+
+static void
+repeats_only_as_permitted(LakeArena *arena)
+{
+	TestServer *server = TEST_SERVER(arena, {.status = 503, .headers = "Retry-After: 0\r\n"},
+									 {.status = 429}, {.status = 503},
+									 {.status = 502}, {.fault = FAULT_CLOSE},
+									 {.status = 503, .headers = "Retry-After: 20\r\n"});
+	HttpRequest request = {
+		.method = "POST", .url = server->url, .at_most_once = true, .repeats_if_asked = true
+	};
+
+	CHECK_INT(http_perform(arena, &quick, &request)->attempts, 3);
+	request.repeat_window_ms = 20000;
+	CHECK_INT(http_perform(arena, &quick, &request)->attempts, 3);
+}
+
 static const UnitTest tests[] = {
+	UNIT(throttling_is_limited_by_time),
+	UNIT(repeats_only_as_permitted),
 	UNIT(failures_leak_nothing),
 	UNIT(sends_requests_unchanged),
 	UNIT(rejects_injection),

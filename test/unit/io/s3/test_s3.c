@@ -83,6 +83,12 @@ addressing_style_fits_the_bucket(LakeArena *arena)
 	const char *cases[][5] = {
 		{"s3://b", NULL, NULL, NULL, "https://b.s3.us-east-1.amazonaws.com//k%2B"},
 		{"s3://b", "cn-north-1", NULL, "true", "https://s3.cn-north-1.amazonaws.com.cn/b//k%2B"},
+		{"s3://b", "eusc-de-east-1", NULL, NULL, "https://b.s3.eusc-de-east-1.amazonaws.eu//k%2B"},
+		{"s3://b", "us-iso-east-1", NULL, NULL, "https://b.s3.us-iso-east-1.c2s.ic.gov//k%2B"},
+		{"s3://b", "us-isob-east-1", NULL, NULL, "https://b.s3.us-isob-east-1.sc2s.sgov.gov//k%2B"},
+		{"s3://b", "us-isof-east-1", NULL, NULL, "https://b.s3.us-isof-east-1.csp.hci.ic.gov//k%2B"},
+		{"s3://b", "eu-isoe-west-1", NULL, NULL, "https://b.s3.eu-isoe-west-1.cloud.adc-e.uk//k%2B"},
+		{"s3://b", "us-gov-west-1", NULL, NULL, "https://b.s3.us-gov-west-1.amazonaws.com//k%2B"},
 		{"s3://a.b", NULL, NULL, NULL, "https://s3.us-east-1.amazonaws.com/a.b//k%2B"},
 		{"s3://b", "auto", "http://h:9/p/", NULL, "http://h:9/p/b//k%2B"},
 		{"s3://b", NULL, "http://h:9", "false", "http://b.h:9//k%2B"},
@@ -211,7 +217,7 @@ errors_name_their_cause(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_CONNECTION, "could not connect", read_range(c));
 	CHECK_THROWS(LAKE_ERROR_AUTH, "clock skew",
 				 read_range(CLIENT(FAILURE(403, "RequestTimeTooSkewed"))));
-	CHECK_THROWS(LAKE_ERROR_IO, "region eu-west-1, not us-east-1",
+	CHECK_THROWS(LAKE_ERROR_IO, "bucket is in region eu-west-1",
 				 read_range(CLIENT({.status = 301,
 									.headers = "x-amz-bucket-region: eu-west-1\r\n"})));
 	CHECK_THROWS(LAKE_ERROR_IO, "404", read_range(CLIENT({.status = 404, .body = "<html/>"})));
@@ -409,7 +415,68 @@ anonymous_requests_are_not_signed(LakeArena *arena)
 	CHECK(!server_saw(c->server, 0, "Signature"));
 }
 
+/* Returns the outcome of a redirect to a region, and sets *url to that of the next attempt. */
+static RemoteOutcome
+redirect(LakeArena *arena, const char *root, const char *region, const char **url)
+{
+	RemoteBucket *bucket = s3_dialect.open(arena, root, NULL, NULL);
+	HttpRequest request = s3_dialect.get(bucket, arena, "k");
+	HttpResponse response = {.status = 301};
+	RemoteOutcome outcome;
+
+	http_header_set(arena, &response.headers, "x-amz-bucket-region", region);
+	outcome = s3_dialect.classify(bucket, arena, &request, &response).outcome;
+	(void) s3_dialect.locate(bucket, arena, &request);
+	*url = request.url;
+	return outcome;
+}
+
+static void
+region_selects_a_host_of_the_same_partition(LakeArena *arena)
+{
+	const char *refused[] = {"us-east-1", "cn-north-1", "s3", "x.example.com/"};
+	const char *url;
+
+	CHECK_INT(redirect(arena, "s3://away", "eu-west-1", &url), REMOTE_MOVED);
+	CHECK_STRING(url, "https://away.s3.eu-west-1.amazonaws.com/k");
+	CHECK_INT(redirect(arena, "s3://a.way", "eu-west-2", &url), REMOTE_MOVED);
+	CHECK_STRING(url, "https://s3.eu-west-2.amazonaws.com/a.way/k");
+	for (size_t i = 0; i < sizeof refused / sizeof *refused; i++)
+	{
+		CHECK_INT(redirect(arena, "s3://home", refused[i], &url), REMOTE_FAILED);
+		CHECK_STRING(url, "https://home.s3.us-east-1.amazonaws.com/k");
+	}
+}
+
+static void
+region_is_learned_once(LakeArena *arena)
+{
+	Client	   *c = CLIENT({.status = 400, .body = "<Error><Code>AuthorizationHeaderMalformed</Code>"
+						   "<Region>ap-south-1</Region></Error>"},
+						   RANGE("2-4/10", "1", "abc"));
+
+	CHECK_STRING(read_range(c), "abc");
+	CHECK_STRING(read_range(client_create(arena, c->server)), "abc");
+	CHECK_INT(c->server->request_count, 5);
+	CHECK(server_saw(c->server, 1, "/ap-south-1/s3/") && server_saw(c->server, 3, "/ap-south-1/s3/"));
+}
+
+/* Cloudflare R2 */
+static void
+etag_is_quoted_if_the_service_insists(LakeArena *arena)
+{
+	Client	   *c = CLIENT(RANGE("0-2/3", "\"e\"", "old"), FAILURE(400, "InvalidArgument"), STORED);
+	StoreError	error;
+
+	CHECK_INT(lake_store_replace(c->store, arena, PATH, text_as_bytes("old"), text_as_bytes("new"),
+								 &error), PUT_OK);
+	CHECK(server_saw(c->server, 1, "If-Match: e") && server_saw(c->server, 2, "If-Match: \"e\""));
+}
+
 static const UnitTest tests[] = {
+	UNIT(region_selects_a_host_of_the_same_partition),
+	UNIT(region_is_learned_once),
+	UNIT(etag_is_quoted_if_the_service_insists),
 	UNIT(addressing_style_fits_the_bucket),
 	UNIT(names_cannot_alter_the_host),
 	UNIT(directory_buckets_are_refused),
