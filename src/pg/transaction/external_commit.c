@@ -11,7 +11,7 @@
  *    catalog is called.  A crash or a FATAL error therefore loses neither.
  * 3. Unless the catalog is certain, we look for the commit in the table's history.
  * 4. Its absence proves nothing after a lost answer, because the request may still be on
- *    its way.  We never send it again, but raise 08007.
+ *    its way.  Only a catalog whose protocol permits that sends it again; we raise 08007.
  * 5. Nor does it after a conflict or a transient error that the table does not explain,
  *    because a first copy that is still in progress can cause those.  The attempt then
  *    stays "open": we may retry, but its files are permanent.  If the catalog refuses every
