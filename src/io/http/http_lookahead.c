@@ -54,6 +54,7 @@ typedef struct Lookahead
 
 static Lookahead lookahead;
 
+/* A rehearsal can teach its caller an ETag, which must not hide the response from the next run. */
 static LakeBytes
 request_key(LakeArena *arena, const HttpRequest *request)
 {
@@ -62,8 +63,12 @@ request_key(LakeArena *arena, const HttpRequest *request)
 	buffer_init(&key, arena);
 	buffer_printf(&key, "%s\n%s %s\n", request->identity, request->method, request->url);
 	for (int i = 0; i < request->headers.count; i++)
-		buffer_printf(&key, "%s: %s\n", request->headers.items[i].name,
-					  request->headers.items[i].value);
+	{
+		const HttpHeader *header = &request->headers.items[i];
+
+		if (strcmp(header->name, "If-None-Match") != 0)
+			buffer_printf(&key, "%s: %s\n", header->name, header->value);
+	}
 	buffer_append_byte(&key, '\n');
 	if (request->body.len > 0)
 		buffer_append(&key, request->body.data, request->body.len);
@@ -122,9 +127,11 @@ send_early(LakeArena *scratch, const HttpOptions *options, const HttpRequest *re
 static bool
 is_usable(LakeArena *arena, const HttpRequest *request, const HttpResponse *response)
 {
+	bool		is_conditional = http_header_get(&request->headers, "If-None-Match") != NULL;
+
 	return response != NULL &&
-		(http_succeeded(response) || response->status == HTTP_NOT_MODIFIED ||
-		 response->status == 404) &&
+		(http_succeeded(response) || response->status == 404 ||
+		 (response->status == HTTP_NOT_MODIFIED && is_conditional)) &&
 		(request->max_body == 0 || response->body.len <= request->max_body) &&
 		(request->should_retry == NULL ||
 		 request->should_retry(request->arg, arena, response) == HTTP_NO_RETRY);
