@@ -50,6 +50,7 @@ class WithStartFrom(harness.LakeTest):
     def list_blobs(self, query):
         start = query.get("marker", query.get("startFrom", "") if self.has_start_from else "")
         keys = sorted(key for key in self.blobs if key.startswith(query["prefix"]) and key >= start)
+        keys = [key for key in keys if "delimiter" not in query or "/" not in key.removeprefix(query["prefix"])]
         size = int(query.get("maxresults", 5000))
         self.listed += len(keys[:size])
         blobs = "".join(

@@ -509,8 +509,6 @@ repeats_only_as_permitted(LakeArena *arena)
 }
 
 static const UnitTest tests[] = {
-	UNIT(throttling_is_limited_by_time),
-	UNIT(repeats_only_as_permitted),
 	UNIT(failures_leak_nothing),
 	UNIT(sends_requests_unchanged),
 	UNIT(rejects_injection),
@@ -518,6 +516,8 @@ static const UnitTest tests[] = {
 	UNIT(retries_on_a_new_connection),
 	UNIT(honors_retry_after),
 	UNIT(sends_at_most_once),
+	UNIT(throttling_is_limited_by_time),
+	UNIT(repeats_only_as_permitted),
 	UNIT(authorizes_each_attempt),
 	UNIT(times_out_only_while_waiting),
 	UNIT(bounds_responses),
