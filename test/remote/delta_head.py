@@ -77,10 +77,10 @@ class WithStartFrom(harness.LakeTest):
         self.blobs[f"{log}_last_checkpoint"] = json.dumps({"version": checkpoint, "size": 2}).encode()
 
     def cost(self, session, table):
-        """Return the requests and the listed names of a query."""
+        """Return the requests for the log and the listed names of a query."""
         self.azure.log, self.listed = [], 0
         self.assertEqual(session.run(f"TABLE {table}"), [(7,)])
-        return len(self.azure.log), self.listed
+        return sum("_delta_log" in entry.request for entry in self.azure.log), self.listed
 
     def connect(self):
         session = super().connect()
