@@ -262,7 +262,7 @@ class Azure(CloudTests, harness.LakeTest):
                     f"TO '{self.root}/{self.name}/a.csv' (SERVER '{self.name}')")
 
         def first(handler):
-            rivals.append(self.connect().start(export("b")))
+            rivals.append(other.start(export("b")))
             staged.wait(harness.TIMEOUT)
             handler.respond(*handler.forward())
             completed.set()
@@ -272,6 +272,8 @@ class Azure(CloudTests, harness.LakeTest):
             completed.wait(harness.TIMEOUT)
             handler.respond(*handler.forward())
 
+        other = self.connect()
+        other.run("LOAD 'lakefdw'")
         rivals, staged, completed = [], threading.Event(), threading.Event()
         self.store.inject("PUT .*comp=blocklist", first)
         self.store.inject("PUT .*comp=blocklist", second)

@@ -376,7 +376,8 @@ class Lakekeeper(Service):
 
     def present(self, table):
         if "remote-signing" in self.headers.get(DELEGATION, ""):
-            table["config"] = {"s3.remote-signing-enabled": "true", "s3.path-style-access": "true"}
+            table["config"] = {"s3.remote-signing-enabled": "true", "s3.path-style-access": "true",
+                               "s3.signer.uri": self.url}
 
 
 class Gravitino(Service):
