@@ -64,7 +64,9 @@ file_stream_open(LakeArena *arena, ObjectStore *store, const char *location, int
 	stream->file = lake_file_open_stream(store, arena, location);
 	if (size != LAKE_SIZE_UNKNOWN && (uint64_t) size != stream->file->size)
 		lake_throw(LAKE_ERROR_IO, "file \"%s\" has changed since it was listed", location);
-	stream->decoder = codec_stream_decoder(arena, stream->file->is_gzip_encoded ? CODEC_GZIP : codec);
+	if (stream->file->is_gzip_encoded)
+		codec = CODEC_GZIP;
+	stream->decoder = codec_stream_decoder(arena, codec);
 	return stream;
 }
 

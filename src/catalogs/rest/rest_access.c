@@ -40,7 +40,7 @@ typedef struct Grant
 	int64_t		renew_ms;		/* when to ask for new credentials */
 } Grant;
 
-/* A loaded table, in the store's cache, which the catalog can confirm instead of sending it again */
+/* A table in the store's cache, which the catalog can confirm instead of sending it again */
 typedef struct TaggedTable
 {
 	const char *etag;
@@ -171,8 +171,9 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 void
 rest_access_note_defaults(RestAccess *access, LakeArena *arena)
 {
-	properties_overlay(access->endpoints,
-					   rest_endpoints_find(arena, NULL, rest_client_config(access->client)->storage));
+	const Properties *defaults = rest_client_config(access->client)->storage;
+
+	properties_overlay(access->endpoints, rest_endpoints_find(arena, NULL, defaults));
 }
 
 const char *
@@ -327,7 +328,7 @@ tagged_key(RestAccess *access, LakeArena *arena, TableIdent ident)
 					   rest_table_route(access->client, arena, ident));
 }
 
-/* Returns the table as this process last loaded it with these credentials, pinned for holder, or NULL. */
+/* Returns the table as it was last loaded with these credentials, pinned for holder, or NULL. */
 static const TaggedTable *
 find_tagged(RestAccess *access, LakeArena *holder, TableIdent ident)
 {

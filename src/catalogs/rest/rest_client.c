@@ -530,8 +530,8 @@ rest_request(RestClient *client, LakeArena *arena, const char *method,
 {
 	const RestConfig *config = rest_client_config(client);
 	bool		is_route = strstr(target, "://") == NULL;
-	HttpRequest request = make_request(client, arena, method,
-									   is_route ? url_join(arena, config->base_url, target) : target);
+	const char *url = is_route ? url_join(arena, config->base_url, target) : target;
+	HttpRequest request = make_request(client, arena, method, url);
 
 	if (request.at_most_once && is_route)
 		rest_allow_repeats(arena, &request, config->key_lifetime_ms);

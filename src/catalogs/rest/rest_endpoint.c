@@ -123,7 +123,8 @@ rest_endpoints_find(LakeArena *arena, const RestTable *table, const Properties *
 	Properties *found = properties_create(arena);
 	Properties *settings = properties_copy(arena, defaults);
 	LakeJson   *credentials = table == NULL ? NULL : table->credentials;
-	size_t		count = credentials == NULL ? 0 : json_array_count(credentials, "storage-credentials");
+	size_t		count = credentials == NULL ? 0 :
+		json_array_count(credentials, "storage-credentials");
 
 	properties_overlay_json(settings, table == NULL ? NULL : table->config);
 	add_endpoints(found, settings, table);

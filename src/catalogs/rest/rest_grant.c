@@ -246,7 +246,8 @@ add_grant(LakeArena *arena, LakeJson *grants, const RestTable *table,
 				 directory : table->location);
 	if (properties_get(vended, "adls.endpoint") == NULL)
 		properties_set(vended, "adls.endpoint",
-					   rest_endpoint_of_account(arena, vended, location_normalize(arena, directory)));
+					   rest_endpoint_of_account(arena, vended,
+												location_normalize(arena, directory)));
 	if (has_credentials(vended) ||
 		(rest_grant_signs(vended) && location_has_scheme(directory, "s3")))
 		json_add(grants, location_normalize(arena, directory),

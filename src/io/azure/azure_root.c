@@ -29,7 +29,7 @@ take_name(LakeArena *arena, const char *root, const char **rest, const char *all
 	return lake_strndup(arena, name, len);
 }
 
-/* Consumes "workspace.zNN.dfs.", which begins the host of a private link to OneLake, if it is there. */
+/* Consumes "workspace.zNN.dfs." if the host is a private link to OneLake, or returns NULL. */
 static const char *
 take_private_link(LakeArena *arena, const char **rest)
 {

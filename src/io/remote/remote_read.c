@@ -335,7 +335,8 @@ finish_range(RemoteCall *call, const ReadRange *range)
 
 	if (remote_call_wait(call) == REMOTE_ABSENT)
 		store_throw_missing(range->file->backend, "file", location);
-	input->base.is_gzip_encoded |= http_succeeded(call->response) && is_gzip_encoded(call->response);
+	if (http_succeeded(call->response) && is_gzip_encoded(call->response))
+		input->base.is_gzip_encoded = true;
 	check_encoding(&input->base);
 	if (input->base.etag != NULL && has_other_version(call, input->base.etag))
 		call = confirm_version(call, range);

@@ -53,7 +53,8 @@ static const struct
 	{"XMinioInvalidObjectName", REMOTE_ABSENT, NULL},
 	{"NoSuchBucket", REMOTE_FAILED,
 	"Create the bucket, or check the server's options endpoint and path_style."},
-	{"InvalidRegionName", REMOTE_FAILED, "For Cloudflare R2, set the server's option region to 'auto'."},
+	{"InvalidRegionName", REMOTE_FAILED,
+	"For Cloudflare R2, set the server's option region to 'auto'."},
 	{"PreconditionFailed", REMOTE_EXISTS, NULL},
 	{"BadDigest", REMOTE_RETRY, NULL},
 	{"ClientDisconnect", REMOTE_RETRY, NULL},	/* Cloudflare R2 */

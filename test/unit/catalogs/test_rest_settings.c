@@ -78,7 +78,8 @@ token_belongs_to_the_account_that_it_came_with(LakeArena *arena)
 	const char *other = "adls.sas-token.other.dfs.core.windows.net";
 	const char *config = "{\"adls.sas-token\": \"a\"}";
 	const char *for_scheme = "[{\"prefix\": \"abfss\", \"config\": {\"adls.sas-token\": \"b\"}}]";
-	const char *for_other = "[{\"prefix\": \"" OTHER "\", \"config\": {\"adls.sas-token\": \"c\"}}]";
+	const char *for_other =
+		"[{\"prefix\": \"" OTHER "\", \"config\": {\"adls.sas-token\": \"c\"}}]";
 
 	CHECK_STRING(granted(arena, config, NULL, GOLD "/t", gold), "a");
 	CHECK(granted(arena, config, NULL, OTHER "/d", other) == NULL);

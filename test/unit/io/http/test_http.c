@@ -486,10 +486,12 @@ throttling_is_limited_by_time(LakeArena *arena)
 									 {.status = 500});
 	TestServer *busy = TEST_SERVER(arena, {.status = 503});
 	HttpRequest request = {.method = "GET", .url = server->url, .should_retry = is_throttled};
+	HttpOptions brief = {.backoff_ms = 1, .deadline_ms = 50};
+	HttpOptions counted = {.backoff_ms = 1, .max_attempts = 2};
 
 	CHECK_INT(http_perform(arena, &(HttpOptions) {.backoff_ms = 1}, &request)->attempts, 3 + 8);
-	CHECK_INT(get(arena, &(HttpOptions) {.backoff_ms = 1, .deadline_ms = 50}, busy->url)->status, 503);
-	CHECK_INT(get(arena, &(HttpOptions) {.backoff_ms = 1, .max_attempts = 2}, busy->url)->attempts, 2);
+	CHECK_INT(get(arena, &brief, busy->url)->status, 503);
+	CHECK_INT(get(arena, &counted, busy->url)->attempts, 2);
 }
 
 static void

@@ -86,8 +86,10 @@ addressing_style_fits_the_bucket(LakeArena *arena)
 		{"s3://b", "eusc-de-east-1", NULL, NULL, "https://b.s3.eusc-de-east-1.amazonaws.eu//k%2B"},
 		{"s3://b", "us-iso-east-1", NULL, NULL, "https://b.s3.us-iso-east-1.c2s.ic.gov//k%2B"},
 		{"s3://b", "us-isob-east-1", NULL, NULL, "https://b.s3.us-isob-east-1.sc2s.sgov.gov//k%2B"},
-		{"s3://b", "us-isof-east-1", NULL, NULL, "https://b.s3.us-isof-east-1.csp.hci.ic.gov//k%2B"},
-		{"s3://b", "eu-isoe-west-1", NULL, NULL, "https://b.s3.eu-isoe-west-1.cloud.adc-e.uk//k%2B"},
+		{"s3://b", "us-isof-east-1", NULL, NULL,
+		"https://b.s3.us-isof-east-1.csp.hci.ic.gov//k%2B"},
+		{"s3://b", "eu-isoe-west-1", NULL, NULL,
+		"https://b.s3.eu-isoe-west-1.cloud.adc-e.uk//k%2B"},
 		{"s3://b", "us-gov-west-1", NULL, NULL, "https://b.s3.us-gov-west-1.amazonaws.com//k%2B"},
 		{"s3://a.b", NULL, NULL, NULL, "https://s3.us-east-1.amazonaws.com/a.b//k%2B"},
 		{"s3://b", "auto", "http://h:9/p/", NULL, "http://h:9/p/b//k%2B"},
@@ -451,14 +453,16 @@ region_selects_a_host_of_the_same_partition(LakeArena *arena)
 static void
 region_is_learned_once(LakeArena *arena)
 {
-	Client	   *c = CLIENT({.status = 400, .body = "<Error><Code>AuthorizationHeaderMalformed</Code>"
+	Client	   *c = CLIENT({.status = 400,
+						   .body = "<Error><Code>AuthorizationHeaderMalformed</Code>"
 						   "<Region>ap-south-1</Region></Error>"},
 						   RANGE("2-4/10", "1", "abc"));
 
 	CHECK_STRING(read_range(c), "abc");
 	CHECK_STRING(read_range(client_create(arena, c->server)), "abc");
 	CHECK_INT(c->server->request_count, 5);
-	CHECK(server_saw(c->server, 1, "/ap-south-1/s3/") && server_saw(c->server, 3, "/ap-south-1/s3/"));
+	CHECK(server_saw(c->server, 1, "/ap-south-1/s3/"));
+	CHECK(server_saw(c->server, 3, "/ap-south-1/s3/"));
 }
 
 /* Cloudflare R2 */
