@@ -278,12 +278,17 @@ InputFile *
 lake_file_open_stream(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	const ObjectVersion *listed = object_version_find(store, location);
-	InputFile  *file = listed != NULL && listed->etag != NULL ?
+	bool		is_listed = listed != NULL && listed->etag != NULL;
+	InputFile  *file = is_listed ?
 		open_cached(store, arena, location, LAKE_SIZE_UNKNOWN, FILE_DATA) :
 		lake_file_find(store, arena, location);
 
 	if (file == NULL)
 		throw_missing(store, arena, location, "file");
+
+	/* The response had another ETag than the listing.  A conditional read finds out why. */
+	if (is_listed && file->etag == NULL && !file->is_gzip_encoded)
+		return lake_file_open(store, arena, location, "file");
 	file->accepts_gzip = file->is_gzip_encoded;
 	return file;
 }

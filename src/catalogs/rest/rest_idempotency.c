@@ -38,8 +38,9 @@ rest_parse_key_lifetime(const char *text)
 {
 	int64_t		seconds;
 
-	if (text == NULL || *text++ != 'P')
+	if (text == NULL || *text != 'P')
 		return 0;
+	text++;
 	seconds = take_field(&text, 'D') * 86400;
 	if (*text == 'T')
 	{
