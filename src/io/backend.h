@@ -66,6 +66,14 @@ typedef struct InputFile
 	char		seen_etag[MAX_ETAG_LENGTH + 1]; /* of the bytes read so far,
 												 * or "" */
 	int64_t		requested_ms;	/* Unix time of the request to open it, or 0 */
+
+	/*
+	 * Does the object have "Content-Encoding: gzip"?  That is known if it was
+	 * opened without its size.  Reads return the stored bytes, and fail unless
+	 * lake_file_open_stream() has set accepts_gzip or the name announces gzip.
+	 */
+	bool		is_gzip_encoded;
+	bool		accepts_gzip;
 } InputFile;
 
 typedef struct OutputFile
@@ -139,6 +147,7 @@ typedef struct ListRequest
 	LakeNameFilter filter;		/* or NULL; a backend may ignore it */
 	const char *after;			/* likewise: omit names up to this one */
 	const OmittedFiles *omitted;	/* or NULL; likewise */
+	bool		is_trial;		/* is the page useless if "after" is ignored? */
 } ListRequest;
 
 typedef struct LakeListEntry

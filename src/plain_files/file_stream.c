@@ -61,9 +61,11 @@ file_stream_open(LakeArena *arena, ObjectStore *store, const char *location, int
 	if (size == 0 && codec != CODEC_NONE)
 		lake_throw(LAKE_ERROR_CORRUPT, "compressed file \"%s\" is empty", location);
 	stream->arena = arena;
-	stream->file = lake_file_open(store, arena, location, "file");
+	stream->file = lake_file_open_stream(store, arena, location);
 	if (size != LAKE_SIZE_UNKNOWN && (uint64_t) size != stream->file->size)
 		lake_throw(LAKE_ERROR_IO, "file \"%s\" has changed since it was listed", location);
+	if (stream->file->is_gzip_encoded)
+		codec = CODEC_GZIP;
 	stream->decoder = codec_stream_decoder(arena, codec);
 	return stream;
 }

@@ -6,9 +6,11 @@
  */
 #include <string.h>
 
+#include "base/cache.h"
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_access.h"
+#include "catalogs/rest/rest_endpoint.h"
 #include "catalogs/rest/rest_grant.h"
 #include "catalogs/rest/rest_route.h"
 #include "catalogs/rest/rest_signer.h"
@@ -37,6 +39,15 @@ typedef struct Grant
 	int64_t		received_ms;
 	int64_t		renew_ms;		/* when to ask for new credentials */
 } Grant;
+
+/* A table in the store's cache, which the catalog can confirm instead of sending it again */
+typedef struct TaggedTable
+{
+	const char *etag;
+	TableHandle handle;
+} TaggedTable;
+
+static const char tagged_kind[] = "REST catalog table";
 
 /* Returns the grant with the longest prefix of a normalized path, or NULL. */
 static Grant *
@@ -146,6 +157,7 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 		lake_store_allow(access->store, bucket);
 	access->store->is_managed |= json_find(config, "is-managed") != NULL;
 	access->is_read_only = json_find(config, "is-read-only") != NULL;
+	properties_overlay_json(access->endpoints, json_find(config, "endpoints"));
 
 	/* Only an IMPORT loads this many tables, and it needs no tokens. */
 	if (access->tokens->count == PROPERTIES_MAX_COUNT)
@@ -154,6 +166,14 @@ install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 	properties_overlay_json(prefixes, grants);
 	for (int i = 0; i < prefixes->count; i++)
 		install_grant(access, arena, ident, prefixes->items[i].key, config);
+}
+
+void
+rest_access_note_defaults(RestAccess *access, LakeArena *arena)
+{
+	const Properties *defaults = rest_client_config(access->client)->storage;
+
+	properties_overlay(access->endpoints, rest_endpoints_find(arena, NULL, defaults));
 }
 
 const char *
@@ -176,10 +196,10 @@ rest_access_accepts_delegation(const RestAccess *access)
 
 /*
  * Requests a table's metadata and access to its files.  The specification allows a list
- * in the header, but Gravitino does not, so by default we name one mechanism.
+ * in the header, but Gravitino does not, so by default we name one mechanism.  known can be NULL.
  */
 static const HttpResponse *
-get_table(RestAccess *access, LakeArena *arena, TableIdent ident)
+get_table(RestAccess *access, LakeArena *arena, TableIdent ident, const TaggedTable *known)
 {
 	RestClient *client = access->client;
 	const char *route = rest_table_route(client, arena, ident);
@@ -187,6 +207,8 @@ get_table(RestAccess *access, LakeArena *arena, TableIdent ident)
 	const char *chosen = properties_get(access->properties, "rest.access-delegation");
 	const HttpResponse *response;
 
+	if (known != NULL)
+		http_header_set(arena, &request.headers, "If-None-Match", known->etag);
 	if (rest_access_accepts_delegation(access))
 		http_header_set(arena, &request.headers, "X-Iceberg-Access-Delegation",
 						chosen != NULL ? chosen : "vended-credentials");
@@ -251,14 +273,17 @@ static const char *
 accept_storage(RestAccess *access, LakeArena *arena, TableIdent ident, const RestTable *table,
 			   const Properties *settings, LakeJson *config)
 {
+	const Properties *defaults = rest_client_config(access->client)->storage;
+
 	json_add_string(config, "identity", rest_client_identity(access->client));
 	json_add_int(config, "received-ms", lake_now_ms());
 	if (properties_get(settings, "token") != NULL)
 		json_add_string(config, "token", properties_get(settings, "token"));
 	describe_storage(access, location_root(arena, table->location), settings, config);
 	if (rest_access_accepts_delegation(access))
-		json_add(config, "grants",
-				 rest_grants_build(arena, table, rest_client_config(access->client)->storage));
+		json_add(config, "grants", rest_grants_build(arena, table, defaults));
+	json_add(config, "endpoints",
+			 properties_to_json(arena, rest_endpoints_find(arena, table, defaults)));
 	install_config(access, arena, ident, config);
 	return json_to_cstring(arena, config);
 }
@@ -296,21 +321,79 @@ accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes b
 	return handle;
 }
 
+static const char *
+tagged_key(RestAccess *access, LakeArena *arena, TableIdent ident)
+{
+	return lake_printf(arena, "%s %s", rest_client_identity(access->client),
+					   rest_table_route(access->client, arena, ident));
+}
+
+/* Returns the table as it was last loaded with these credentials, pinned for holder, or NULL. */
+static const TaggedTable *
+find_tagged(RestAccess *access, LakeArena *holder, TableIdent ident)
+{
+	LakeCache  *cache = access->store->cache;
+
+	return cache == NULL ? NULL :
+		cache_find(cache, holder, tagged_kind, tagged_key(access, holder, ident), 0);
+}
+
+/*
+ * Returns the table that a response to get_table() has sent or confirmed, valid until arena is
+ * reset.  The credentials of a confirmed table keep their age, and are renewed like any others.
+ */
+static TableHandle
+accept_readable(RestAccess *access, LakeArena *arena, TableIdent ident, const TaggedTable *known,
+				const HttpResponse *response)
+{
+	const char *etag = http_header_get(&response->headers, "ETag");
+	TableHandle handle;
+
+	if (response->status == HTTP_NOT_MODIFIED && known != NULL &&
+		rest_access_adopt(access, ident, &known->handle))
+		return known->handle;
+	rest_check(access->client, arena, response, "load table", rest_table_name(arena, ident));
+	handle = accept_table(access, arena, ident, response->body, true);
+	if (etag != NULL && access->store->cache != NULL)
+	{
+		LakeArena  *entry = lake_arena_create(arena, tagged_kind);
+		TaggedTable *tagged = lake_alloc(entry, sizeof *tagged);
+
+		*tagged = (TaggedTable) {lake_strdup(entry, etag), handle_copy(entry, &handle)};
+		cache_add(access->store->cache, arena, tagged_kind, tagged_key(access, arena, ident), 0,
+				  entry, tagged);
+	}
+	return handle;
+}
+
+typedef enum LoadPurpose
+{
+	LOAD_TO_READ,
+	LOAD_TO_RENEW,				/* likewise, but with new credentials */
+	LOAD_TO_FIND
+} LoadPurpose;
+
 static bool
-load_table(RestAccess *access, LakeArena *arena, TableIdent ident, bool is_read,
+load_table(RestAccess *access, LakeArena *arena, TableIdent ident, LoadPurpose purpose,
 		   TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "REST request");
-	RestClient *client = access->client;
-	const HttpResponse *response = get_table(access, scratch, ident);
-	bool		found = !rest_is_missing(scratch, response);
+	const TaggedTable *known = purpose == LOAD_TO_READ ? find_tagged(access, scratch, ident) : NULL;
+	const HttpResponse *response = get_table(access, scratch, ident, known);
+	bool		found = !rest_is_missing_table(scratch, response);
 
 	if (found)
 	{
 		TableHandle loaded;
 
-		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
-		loaded = accept_table(access, scratch, ident, response->body, is_read);
+		if (purpose != LOAD_TO_FIND)
+			loaded = accept_readable(access, scratch, ident, known, response);
+		else
+		{
+			rest_check(access->client, scratch, response, "load table",
+					   rest_table_name(scratch, ident));
+			loaded = accept_table(access, scratch, ident, response->body, false);
+		}
 		*handle = handle_copy(arena, &loaded);
 	}
 	lake_arena_destroy(scratch);
@@ -320,24 +403,24 @@ load_table(RestAccess *access, LakeArena *arena, TableIdent ident, bool is_read,
 bool
 rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
 {
-	return load_table(access, arena, ident, true, handle);
+	return load_table(access, arena, ident, LOAD_TO_READ, handle);
 }
 
 bool
 rest_access_find(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
 {
-	return load_table(access, arena, ident, false, handle);
+	return load_table(access, arena, ident, LOAD_TO_FIND, handle);
 }
 
 const HttpResponse *
 rest_access_try_load(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
 {
-	const HttpResponse *response = get_table(access, arena, ident);
+	const TaggedTable *known = find_tagged(access, arena, ident);
+	const HttpResponse *response = get_table(access, arena, ident, known);
 
 	if (rest_is_refused(arena, response))
 		return response;
-	rest_check(access->client, arena, response, "load table", rest_table_name(arena, ident));
-	*handle = accept_table(access, arena, ident, response->body, true);
+	*handle = accept_readable(access, arena, ident, known, response);
 	return NULL;
 }
 
@@ -385,7 +468,7 @@ renew(RestAccess *access, LakeArena *arena, Grant *grant)
 	if (grant->is_delta)
 		access->renew_delta(access, scratch, ident);
 	else
-		(void) rest_access_load(access, scratch, ident, &handle);
+		(void) load_table(access, scratch, ident, LOAD_TO_RENEW, &handle);
 	if (grant->renew_ms <= lake_now_ms())
 		grant->renew_ms = lake_now_ms() + RENEWAL_MARGIN_MS;
 	lake_arena_destroy(scratch);
@@ -396,10 +479,14 @@ delegate_properties(RemoteDelegate *delegate, LakeArena *arena, const Properties
 					const char *path)
 {
 	RestAccess *access = (RestAccess *) delegate;
-	Grant	   *grant = find_grant(access, location_normalize(arena, path));
+	const char *normal = location_normalize(arena, path);
+	Grant	   *grant = find_grant(access, normal);
 
 	if (grant == NULL)
+	{
+		rest_endpoints_check(arena, access->endpoints, base, normal);
 		return NULL;
+	}
 	if (lake_now_ms() >= grant->renew_ms)
 		renew(access, arena, grant);
 	return rest_grant_properties(arena, grant->vended, base);
@@ -419,31 +506,36 @@ delegate_invalidate(RemoteDelegate *delegate, const char *path)
 }
 
 static const HttpResponse *
-call_signer(RestAccess *access, LakeArena *arena, const Grant *grant,
+call_signer(RestAccess *access, LakeArena *arena, const Grant *grant, const char *region,
 			const HttpRequest *request)
 {
-	return rest_signer_call(access->client, arena,
-							rest_grant_properties(arena, grant->vended, access->properties),
-							rest_access_token(access, arena, grant->ident), request);
+	RestSigner	signer = {
+		.client = access->client,
+		.ident = grant->ident,
+		.grant = grant->vended,
+		.token = rest_access_token(access, arena, grant->ident)
+	};
+
+	return rest_signer_call(&signer, arena, region, request);
 }
 
 static bool
-delegate_sign(RemoteDelegate *delegate, LakeArena *arena, const char *path,
+delegate_sign(RemoteDelegate *delegate, LakeArena *arena, const char *path, const char *region,
 			  HttpRequest *request)
 {
 	RestAccess *access = (RestAccess *) delegate;
 	Grant	   *grant = find_grant(access, location_normalize(arena, path));
 	const HttpResponse *response;
 
-	if (grant == NULL || !rest_grant_signs(grant->vended))
+	if (grant == NULL || region == NULL || !rest_grant_signs(grant->vended))
 		return false;
-	response = call_signer(access, arena, grant, request);
+	response = call_signer(access, arena, grant, region, request);
 
 	/* The URL of Nessie's signer contains a token that expires. */
 	if (response->status == 403)
 	{
 		renew(access, arena, grant);
-		response = call_signer(access, arena, grant, request);
+		response = call_signer(access, arena, grant, region, request);
 	}
 	rest_check(access->client, arena, response, "get remote signature for", path);
 	rest_signer_apply(arena, response->body, request);
@@ -461,6 +553,7 @@ rest_access_get(ObjectStore *store, RemoteOptions *options)
 	access->store = store;
 	access->properties = options->properties;
 	access->client = rest_client_create(store, options->properties);
+	access->endpoints = properties_create(store->arena);
 	access->tokens = properties_create(store->arena);
 	store->is_managed = (rest_client_service(access->client)->traits & REST_MANAGES_STORAGE) != 0;
 	access->delegate.identity = rest_client_identity(access->client);

@@ -10,6 +10,7 @@
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_client.h"
 #include "catalogs/rest/rest_commit.h"
+#include "catalogs/rest/rest_endpoint.h"
 #include "catalogs/rest/rest_listing.h"
 #include "catalogs/rest/rest_route.h"
 #include "iceberg/iceberg_format.h"
@@ -32,7 +33,7 @@ access_of(Catalog *catalog)
 /* ---- registering, renaming and dropping tables ---- */
 
 /*
- * The protocol has no conditions for these requests.  We send each of them once, as
+ * The protocol has no conditions for these requests.  We repeat them only when
  * Iceberg's Java client does, since services are tested against that client.  The functions
  * that change the catalog throw UNKNOWN_OUTCOME if they cannot tell whether they have.
  */
@@ -93,7 +94,7 @@ post_change(EntryChange *change, LakeArena *arena, const char *route, LakeJson *
 {
 	const HttpResponse *response = rest_call(change->client, arena, "POST", route, body);
 
-	if (response->is_ambiguous)
+	if (response->is_ambiguous && !http_succeeded(response))
 		(void) http_run_guarded(confirm_change, change, 0, NULL);
 	else if (response->status == 409)
 		return false;
@@ -155,7 +156,7 @@ rest_drop(RestClient *client, LakeArena *arena, TableIdent ident, bool purge)
 									  "purgeRequested", purge ? "true" : "false");
 	const HttpResponse *response = rest_call(client, arena, "DELETE", route, NULL);
 
-	if (rest_is_missing(arena, response))
+	if (rest_is_missing_table(arena, response) && !response->is_ambiguous)
 		return false;
 	rest_check_change(client, arena, response, "drop table", rest_table_name(arena, ident));
 	return true;
@@ -427,11 +428,15 @@ post_table(const Creation *creation, TableCommit *commit)
 	const HttpResponse *response = send_creation(client, arena, commit, proposal);
 	RestTable	created;
 
-	if (proposal != NULL && !needs_location && (response->status == 400 || response->status == 403))
+	/* A repeat can be refused because the first attempt has created the table. */
+	if (response->is_ambiguous)
+		rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
+	else if (proposal != NULL && !needs_location &&
+			 (response->status == 400 || response->status == 403))
 		response = send_creation(client, arena, commit, NULL);
 	else if (proposal == NULL && creation->likely != NULL && asks_for_location(arena, response))
 		response = send_creation(client, arena, commit, creation->likely);
-	if (response->status == 409)
+	if (response->status == 409 && !response->is_ambiguous)
 		return false;
 	rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
 	created = rest_parse_table(arena, response->body);
@@ -464,6 +469,7 @@ create_new_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	creation.is_placed = json_find(rest_create_request(arena, ident.name, commit->updates),
 								   "location") != NULL;
 	name_space = ensure_namespace(catalog, arena, ident.name_space);
+	rest_access_note_defaults(access_of(catalog), arena);
 	if (!creation.is_placed && !catalog->store->is_managed)
 		find_likely_directory(&creation, name_space);
 	if (creation.likely != NULL)
@@ -539,6 +545,16 @@ drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable
 	return rest_drop(client, arena, ident, purge) ? CATALOG_OK : CATALOG_GONE;
 }
 
+/* The host deletes files with the user's credentials, since vended ones end with the table. */
+static void
+check_purge(Catalog *catalog, LakeArena *arena, TableIdent ident, const char *root)
+{
+	const RestAccess *access = access_of(catalog);
+
+	(void) ident;
+	rest_endpoints_check(arena, access->endpoints, access->properties, root);
+}
+
 static CommitResult
 rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 {
@@ -567,6 +583,7 @@ static const CatalogOps rest_ops = {
 	.create_table = create_table,
 	.undo_create = undo_create,
 	.drop_table = drop_table,
+	.check_purge = check_purge,
 	.rename_table = rename_table,
 	.create_namespace = create_namespace
 };

@@ -10,6 +10,7 @@
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_client.h"
+#include "catalogs/rest/rest_idempotency.h"
 #include "io/aws/aws_credentials.h"
 #include "io/aws/sigv4.h"
 #include "io/azure/azure_identity.h"
@@ -145,6 +146,12 @@ rest_client_has(RestClient *client, unsigned traits)
 }
 
 void
+rest_client_learn(RestClient *client, RestTrait trait)
+{
+	client->session->config.traits |= trait;
+}
+
+void
 rest_client_require(RestClient *client, RestTrait trait, const char *feature)
 {
 	if (rest_client_has(client, trait))
@@ -241,6 +248,13 @@ rest_is_missing(LakeArena *arena, const HttpResponse *response)
 	return error.type != NULL && strstr(error.type, "Warehouse") == NULL;
 }
 
+bool
+rest_is_missing_table(LakeArena *arena, const HttpResponse *response)
+{
+	return rest_is_missing(arena, response) &&
+		strcmp(rest_parse_error(arena, response->body).type, "NotFoundException") != 0;
+}
+
 /* A 403 that is not the catalog's own comes from a gateway that rejects the credentials. */
 bool
 rest_is_refused(LakeArena *arena, const HttpResponse *response)
@@ -257,7 +271,7 @@ void
 rest_check_change(RestClient *client, LakeArena *arena, const HttpResponse *response,
 				  const char *action, const char *name)
 {
-	if (response->is_ambiguous)
+	if (response->is_ambiguous && !http_succeeded(response))
 		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
 						"Check the catalog before trying again.",
 						"outcome of request to %s \"%s\" is unknown: %s", action, name,
@@ -352,8 +366,13 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 {
 	const RestCall *call = arg;
 	RestClient *client = call->client;
-	const char *token = call->table_token != NULL ? call->table_token : bearer_token(client, arena);
+	const char *token = call->table_token;
 
+	/* A catalog can prescribe this header for its signer. */
+	if (http_header_get(&request->headers, "Authorization") != NULL)
+		token = NULL;
+	else if (token == NULL)
+		token = bearer_token(client, arena);
 	add_extra_headers(client, arena, &request->headers);
 	if (token != NULL)
 		http_header_set(arena, &request->headers,
@@ -364,7 +383,7 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 }
 
 /* Renews rejected credentials once.  Iceberg uses 419 for an expired token. */
-static bool
+static HttpRetry
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {
 	RestCall   *call = arg;
@@ -374,10 +393,10 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	if (call->table_token != NULL && (response->status == 401 || response->status == 419))
 	{
 		call->table_token = NULL;
-		return true;
+		return HTTP_RETRY;
 	}
 	if (call->has_renewed)
-		return false;
+		return HTTP_NO_RETRY;
 	if ((response->status == 401 || response->status == 419) && uses_oauth2(client))
 	{
 		OAuth2Grant grant = token_grant(client, arena);
@@ -387,7 +406,7 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	}
 	else if (response->status == 403 && client->aws != NULL)
 		call->has_renewed = aws_credentials_invalidate(client->aws);
-	return call->has_renewed;
+	return call->has_renewed ? HTTP_RETRY : HTTP_NO_RETRY;
 }
 
 /* ---- requests ---- */
@@ -509,11 +528,13 @@ HttpRequest
 rest_request(RestClient *client, LakeArena *arena, const char *method,
 			 const char *target, LakeJson *body)
 {
-	const char *base_url = rest_client_config(client)->base_url;
-	HttpRequest request = make_request(client, arena, method,
-									   strstr(target, "://") != NULL ? target :
-									   url_join(arena, base_url, target));
+	const RestConfig *config = rest_client_config(client);
+	bool		is_route = strstr(target, "://") == NULL;
+	const char *url = is_route ? url_join(arena, config->base_url, target) : target;
+	HttpRequest request = make_request(client, arena, method, url);
 
+	if (request.at_most_once && is_route)
+		rest_allow_repeats(arena, &request, config->key_lifetime_ms);
 	if (body != NULL)
 	{
 		request.body = text_as_bytes(json_to_cstring(arena, body));
@@ -562,7 +583,8 @@ rest_send(RestClient *client, LakeArena *arena, const HttpRequest *request)
 		return response;
 	failed = lake_alloc(arena, sizeof *failed);
 	*failed = *response;
-	failed->is_ambiguous = !lacks_operation(response, error_type);
+	failed->is_ambiguous = !lacks_operation(response, error_type) ||
+		(request->at_most_once && response->is_ambiguous && response->attempts > 1);
 	failed->status = failed->is_ambiguous ? 0 : STATUS_UNSUPPORTED;
 	failed->failure = lake_printf(arena, "response with HTTP status %d reports an error",
 								  response->status);

@@ -43,13 +43,17 @@ extern const RestUnity *rest_client_unity(const RestClient *client);
 /* Does the catalog have any of these RestTrait bits, by its preset or its configuration? */
 extern bool rest_client_has(RestClient *client, unsigned traits);
 
+/* Adds a trait that a response has revealed, for as long as the configuration is cached. */
+extern void rest_client_learn(RestClient *client, RestTrait trait);
+
 /* Throws UNSUPPORTED if rest_client_has() the trait.  feature completes "does not support". */
 extern void rest_client_require(RestClient *client, RestTrait trait, const char *feature);
 
 /*
  * Builds a request, with an optional body, for rest_send().
  * target is a route (see rest_route.h), or a URL with the catalog's origin; other URLs throw
- * DENIED.  Only GET requests are repeated after an ambiguous failure.
+ * DENIED.  After an ambiguous failure, GET requests are repeated, and changes at a route as
+ * described in rest_idempotency.c.
  */
 extern HttpRequest rest_request(RestClient *client, LakeArena *arena,
 								const char *method, const char *target,
@@ -76,6 +80,9 @@ extern const HttpResponse *rest_call(RestClient *client, LakeArena *arena,
 
 /* Does the catalog itself, rather than a proxy, report a missing object? */
 extern bool rest_is_missing(LakeArena *arena, const HttpResponse *response);
+
+/* Likewise for an Iceberg table.  A NotFoundException means that only its metadata file is gone. */
+extern bool rest_is_missing_table(LakeArena *arena, const HttpResponse *response);
 
 /*
  * Has the catalog refused this particular request?  That excludes outages, throttling and

@@ -20,6 +20,7 @@ typedef struct RestConfig
 	const char *base_url;		/* uri, "/v1" and the prefix */
 	const char *separator;		/* between namespace levels; percent-encoded */
 	unsigned	traits;			/* RestTrait bits that its endpoints imply */
+	int64_t		key_lifetime_ms;	/* of an Idempotency-Key; 0 if unsupported */
 	const Properties *storage;	/* defaults for the config of each table */
 } RestConfig;
 
@@ -35,6 +36,7 @@ typedef struct RestTable
 								 * file has to be read instead */
 	LakeJson   *config;
 	LakeJson   *credentials;	/* "storage-credentials" */
+	LakeJson   *signing;		/* "remote-signing-config" */
 	bool		is_restricted;	/* do "read-restrictions" filter or mask rows? */
 } RestTable;
 

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "io/azure/azure_dialect.h"
 #include "io/azure/azure_identity.h"
+#include "io/azure/azure_root.h"
 #include "io/http/digest.h"
 #include "io/http/error_text.h"
 #include "io/http/http_time.h"
@@ -30,6 +31,8 @@ typedef struct AzureContainer
 	LakeArena  *arena;
 	const char *account;
 	const char *url;			/* without a final slash */
+	bool		is_onelake;
+	bool		is_public;		/* is it reached without a custom endpoint? */
 	bool		is_named_twice; /* does the endpoint seem to include the
 								 * container's name? */
 
@@ -40,59 +43,11 @@ typedef struct AzureContainer
 	OAuth2Grant *principal;
 } AzureContainer;
 
-#define API_VERSION			"2021-12-02"
+#define API_VERSION			"2023-11-03"
 #define PUBLIC_DOMAIN		"core.windows.net"
-#define ONELAKE_DOMAIN		"fabric.microsoft.com"
-#define ONELAKE_ACCOUNT		"onelake"
-#define LABEL_CHARS			"abcdefghijklmnopqrstuvwxyz0123456789-"
-
-/* In OneLake, a container is a workspace, whose name is less restricted. */
-#define CONTAINER_CHARS		LABEL_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"
-
-/* The parts of "abfss://container@label.dfs.domain". */
-typedef struct AzureRoot
-{
-	const char *container;
-	const char *label;
-	const char *domain;
-	const char *account;		/* the label, without OneLake's region */
-	bool		is_onelake;
-} AzureRoot;
+#define TRIAL_PAGE_SIZE		"50"
 
 /* ---- address ---- */
-
-/* Consumes a name and the separator after it. */
-static const char *
-take_name(LakeArena *arena, const char *root, const char **rest, const char *allowed,
-		  const char *separator)
-{
-	const char *name = *rest;
-	size_t		len = strspn(name, allowed);
-
-	if (len == 0 || strncmp(name + len, separator, strlen(separator)) != 0)
-		lake_throw_hint(LAKE_ERROR_INVALID,
-						"The syntax is abfss://container@account.dfs.core.windows.net/path.",
-						"invalid Azure location \"%s\"", root);
-	*rest += len + strlen(separator);
-	return lake_strndup(arena, name, len);
-}
-
-static AzureRoot
-parse_root(LakeArena *arena, const char *root)
-{
-	const char *rest = strstr(root, "://") + 3;
-	const char *hyphen;
-	AzureRoot	parts;
-
-	parts.container = take_name(arena, root, &rest, CONTAINER_CHARS, "@");
-	parts.label = take_name(arena, root, &rest, LABEL_CHARS, ".dfs.");
-	parts.domain = rest;
-	hyphen = strrchr(parts.label, '-');
-	parts.is_onelake = strcmp(parts.domain, ONELAKE_DOMAIN) == 0 &&
-		strcmp(hyphen != NULL ? hyphen + 1 : parts.label, ONELAKE_ACCOUNT) == 0;
-	parts.account = parts.is_onelake ? ONELAKE_ACCOUNT : parts.label;
-	return parts;
-}
 
 static const char *
 account_url(LakeArena *arena, const Properties *properties, const AzureRoot *root)
@@ -137,15 +92,16 @@ endpoint_has_name(LakeArena *arena, const char *endpoint, const AzureRoot *root)
 
 /* Catalogs differ in how they name the account of a vended token. */
 static const char *
-find_account_sas(LakeArena *arena, const Properties *properties, const AzureRoot *root)
+find_account_token(LakeArena *arena, const Properties *properties, const char *kind,
+				   const AzureRoot *root)
 {
-	const char *key = lake_printf(arena, "adls.sas-token.%s", root->label);
-	const char *sas = properties_get(properties,
-									 lake_printf(arena, "%s.dfs.%s", key, root->domain));
+	const char *key = lake_printf(arena, "%s.%s", kind, root->label);
+	const char *token = properties_get(properties,
+									   lake_printf(arena, "%s.dfs.%s", key, root->domain));
 
-	if (sas == NULL)
-		sas = properties_get(properties, lake_printf(arena, "%s.blob.%s", key, root->domain));
-	return sas != NULL ? sas : properties_get(properties, key);
+	if (token == NULL)
+		token = properties_get(properties, lake_printf(arena, "%s.blob.%s", key, root->domain));
+	return token != NULL ? token : properties_get(properties, key);
 }
 
 /* Reads credentials that do not name their account.  Returns false if none apply. */
@@ -212,15 +168,20 @@ azure_container_open(LakeArena *arena, const char *root, const Properties *prope
 					 const HttpOptions *http)
 {
 	AzureContainer *container = lake_alloc(arena, sizeof *container);
-	AzureRoot	parts = parse_root(arena, root);
+	AzureRoot	parts = azure_root_parse(arena, root);
 	const char *endpoint = account_url(arena, properties, &parts);
 
 	container->arena = arena;
 	container->account = parts.account;
+	container->is_onelake = parts.is_onelake;
+	container->is_public = properties_get(properties, "adls.endpoint") == NULL;
 	container->url = url_join(arena, endpoint, parts.container);
 	container->is_named_twice = endpoint_has_name(arena, endpoint, &parts);
-	container->sas = find_account_sas(arena, properties, &parts);
-	if (container->sas == NULL && !read_credentials(container, &parts, properties, http) &&
+	container->sas = find_account_token(arena, properties, "adls.sas-token", &parts);
+	if (container->sas == NULL)
+		container->token = find_account_token(arena, properties, "adls.token", &parts);
+	if (container->sas == NULL && container->token == NULL &&
+		!read_credentials(container, &parts, properties, http) &&
 		!properties_get_bool(properties, "client.anonymous", false))
 		lake_throw_hint(LAKE_ERROR_AUTH,
 						"Name the account in the server's option azure_account, and add its credentials to the user mapping.",
@@ -251,7 +212,7 @@ append_canonical_headers(LakeArena *arena, LakeBuffer *out, const HttpHeaders *h
 
 /*
  * See "Authorize with Shared Key" in the Azure Storage REST API reference.  The
- * names of our x-ms headers and parameters are unique and in lower case.
+ * names of our x-ms headers and parameters are unique, and the former are in lower case.
  */
 static const char *
 shared_key_signature(const AzureContainer *container, LakeArena *arena,
@@ -281,6 +242,8 @@ shared_key_signature(const AzureContainer *container, LakeArena *arena,
 	}
 	append_canonical_headers(arena, &text, &headers);
 	buffer_printf(&text, "/%s%s", container->account, url.path);
+	for (size_t i = 0; i < count; i++)
+		parameters[i].name = text_to_lower(arena, parameters[i].name);
 	url_sort_parameters(parameters, count);
 	for (size_t i = 0; i < count; i++)
 		buffer_printf(&text, "\n%s:%s", parameters[i].name, parameters[i].value);
@@ -449,7 +412,10 @@ azure_remove(RemoteBucket *remote, LakeArena *arena, const char *key)
 
 /* ---- listing ---- */
 
-/* List Blobs */
+/*
+ * List Blobs.  Emulators may ignore startFrom.  OneLake does not get it, because it has answered
+ * with an empty listing if a workspace is given by name.
+ */
 static HttpRequest
 azure_list(RemoteBucket *remote, LakeArena *arena, const ListRequest *list)
 {
@@ -460,6 +426,14 @@ azure_list(RemoteBucket *remote, LakeArena *arena, const ListRequest *list)
 	url = url_add_query(arena, url, "prefix", list->prefix[0] != '\0' ? list->prefix : NULL);
 	url = url_add_query(arena, url, "delimiter", list->is_delimited ? "/" : NULL);
 	url = url_add_query(arena, url, "marker", list->page_token);
+	if (list->after != NULL && list->page_token == NULL)
+	{
+		if (!container->is_onelake)
+			url = url_add_query(arena, url, "startFrom",
+								lake_printf(arena, "%s%s", list->prefix, list->after));
+		if (list->is_trial && (container->is_onelake || !container->is_public))
+			url = url_add_query(arena, url, "maxresults", TRIAL_PAGE_SIZE);
+	}
 	return (HttpRequest) {.method = "GET", .url = url};
 }
 
@@ -513,11 +487,20 @@ azure_parse_list(LakeArena *arena, const HttpResponse *response)
 
 /* ---- block uploads ---- */
 
-/* All block IDs of a blob must have the same length. */
+/*
+ * Returns the ID of a block.  Azure stages blocks by blob name and ID, so each upload counts from
+ * a random number.  The length must never change: Azure refuses a block while the blob has others,
+ * even abandoned ones, whose IDs have another length.
+ */
 static const char *
-block_id(LakeArena *arena, int number)
+block_id(LakeArena *arena, const RemoteUpload *upload, int number)
 {
-	return digest_to_base64(arena, text_as_bytes(lake_printf(arena, "%06d", number)));
+	uint64_t	value = upload->nonce + (uint64_t) number;
+	uint8_t		id[6];
+
+	for (size_t i = 0; i < sizeof id; i++)
+		id[i] = (uint8_t) (value >> 8 * i);
+	return digest_to_base64(arena, (LakeBytes) {id, sizeof id});
 }
 
 /* Puts Block.  There is no abort; uncommitted blocks expire after a week. */
@@ -528,7 +511,8 @@ azure_put_part(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *uploa
 	HttpRequest request = blob_request(remote, arena, "PUT", upload->key);
 
 	request.url = url_add_query(arena, request.url, "comp", "block");
-	request.url = url_add_query(arena, request.url, "blockid", block_id(arena, part->number));
+	request.url = url_add_query(arena, request.url, "blockid",
+								block_id(arena, upload, part->number));
 	request.body = part->bytes;
 	return request;
 }
@@ -545,7 +529,7 @@ azure_complete_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload
 	buffer_init(&xml, arena);
 	buffer_append_text(&xml, "<?xml version=\"1.0\" encoding=\"utf-8\"?><BlockList>");
 	for (int number = 1; number <= count; number++)
-		xml_append_element(&xml, "Latest", block_id(arena, number));
+		xml_append_element(&xml, "Latest", block_id(arena, upload, number));
 	buffer_append_text(&xml, "</BlockList>");
 	request.url = url_add_query(arena, request.url, "comp", "blocklist");
 	if (upload->if_absent)

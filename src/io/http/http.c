@@ -35,9 +35,12 @@ struct HttpCall
 	HttpTransfer *transfer;		/* the latest attempt, or its newest rival */
 	HttpResponse response;
 	int			attempts;
+	int			free_attempts;	/* those that max_attempts does not count */
+	bool		outlasts_throttling;	/* are throttled attempts free? */
 	int64_t		requested_ms;	/* Unix time */
 	int64_t		waited_us;
 	bool		is_ambiguous;
+	bool		is_last_ambiguous;	/* the same, for only the latest attempt */
 	bool		was_sent;
 	bool		had_transient_error;
 	bool		is_done;
@@ -140,6 +143,7 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 		call->request.max_body = HTTP_DEFAULT_MAX_BODY;
 	if (options != NULL)
 		call->options = *options;
+	call->outlasts_throttling = call->options.max_attempts <= 0;
 	apply_default(&call->options.connect_timeout_ms, DEFAULT_CONNECT_TIMEOUT_MS);
 	apply_default(&call->options.stall_timeout_ms, DEFAULT_STALL_TIMEOUT_MS);
 	apply_default(&call->options.deadline_ms, DEFAULT_DEADLINE_MS);
@@ -195,7 +199,8 @@ take_response(HttpCall *call)
 	HttpTransfer *transfer = call->transfer;
 
 	call->response = transfer_response(transfer);
-	call->is_ambiguous |= call->response.is_ambiguous || transfer->rival_sends > 0;
+	call->is_last_ambiguous = call->response.is_ambiguous || transfer->rival_sends > 0;
+	call->is_ambiguous |= call->is_last_ambiguous;
 	call->response.is_ambiguous = call->is_ambiguous;
 	call->was_sent |= transfer->sends + transfer->rival_sends > 0;
 	call->response.was_sent = call->was_sent;
@@ -228,11 +233,11 @@ finish_attempt(HttpCall *call)
 }
 
 /* A parsed body can be far larger than its text, so it is freed at once. */
-static bool
+static HttpRetry
 service_wants_retry(const HttpCall *call)
 {
 	LakeArena  *scratch = lake_arena_create(call->arena, "lake response check");
-	bool		result = call->request.should_retry(call->request.arg, scratch, &call->response);
+	HttpRetry	result = call->request.should_retry(call->request.arg, scratch, &call->response);
 
 	lake_arena_destroy(scratch);
 	return result;
@@ -243,21 +248,40 @@ needs_retry(HttpCall *call)
 {
 	const HttpRequest *request = &call->request;
 	HttpResponse *response = &call->response;
+	HttpRetry	retry = response->status == 429 || response->status == 503 ?
+		HTTP_THROTTLED : HTTP_RETRY;
 
 	if (!http_is_transient(response))
 	{
 		if (response->status == 0 || request->should_retry == NULL ||
-			!service_wants_retry(call))
+			(retry = service_wants_retry(call)) == HTTP_NO_RETRY)
 			return false;
 		/* An error within a 2xx response is equivalent to a 5xx status. */
 		if (http_succeeded(response))
-			call->is_ambiguous = response->is_ambiguous = true;
+			call->is_ambiguous = call->is_last_ambiguous = response->is_ambiguous = true;
 	}
 	if (response->status != 0 && response->status != 401 && response->status != 403 &&
 		response->status != 419)
 		call->had_transient_error = response->had_transient_error = true;
-	return call->attempts < call->options.max_attempts &&
-		!(request->at_most_once && call->is_ambiguous);
+
+	/* A service needs time to add capacity, so only the deadline limits the wait. */
+	call->free_attempts += retry == HTTP_THROTTLED && call->outlasts_throttling;
+	return call->attempts - call->free_attempts < call->options.max_attempts;
+}
+
+/* Does the request allow another attempt after this delay?  See HttpRequest.at_most_once. */
+static bool
+may_repeat(const HttpCall *call, int64_t delay_us)
+{
+	const HttpRequest *request = &call->request;
+
+	if (!request->at_most_once || !call->is_ambiguous)
+		return true;
+	if (request->repeat_window_ms > 0)
+		return lake_now_ms() + delay_us / 1000 - call->requested_ms < request->repeat_window_ms;
+	return !call->is_last_ambiguous ||
+		(request->repeats_if_asked && call->response.status == 503 &&
+		 http_header_get(&call->response.headers, "Retry-After") != NULL);
 }
 
 /* Returns the delay that the server asks for (RFC 9110, section 10.2.3). */
@@ -300,8 +324,8 @@ retry_due_us(HttpCall *call)
 }
 
 /*
- * Sleeps until the next attempt is due, or returns false if there is no time
- * for one.  The delay starts at the failure, so that the delays of concurrent
+ * Sleeps until the next attempt is due, or returns false if there can be none
+ * at that time.  The delay starts at the failure, so that the delays of concurrent
  * requests overlap.
  */
 static bool
@@ -312,7 +336,7 @@ wait_for_retry(HttpCall *call)
 
 	if (due < now)
 		due = now;
-	if (due >= guard_deadline_us ||
+	if (due >= guard_deadline_us || !may_repeat(call, due - now) ||
 		call->waited_us + (due - now) >= (int64_t) call->options.deadline_ms * 1000)
 		return false;
 	while (http_monotonic_us() < due)

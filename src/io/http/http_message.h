@@ -8,6 +8,8 @@
 
 #define HTTP_DEFAULT_MAX_BODY ((size_t) 16 << 20)
 
+#define HTTP_NOT_MODIFIED 304
+
 /* Transport settings.  Zero or NULL selects the default. */
 typedef struct HttpOptions
 {
@@ -16,7 +18,7 @@ typedef struct HttpOptions
 	int			connect_timeout_ms;
 	int			stall_timeout_ms;	/* longest time without progress */
 	int			deadline_ms;	/* no retry starts after waiting this long */
-	int			max_attempts;
+	int			max_attempts;	/* the default does not count throttled ones */
 	int			backoff_ms;		/* delay before the first retry; then doubled */
 	IoCounters *counters;		/* must outlive the requests; may be NULL */
 } HttpOptions;
@@ -79,6 +81,14 @@ typedef enum HedgeClass
 	HEDGE_WRITE
 } HedgeClass;
 
+/* Whether a response calls for another attempt */
+typedef enum HttpRetry
+{
+	HTTP_NO_RETRY,
+	HTTP_RETRY,
+	HTTP_THROTTLED				/* like status 429 */
+} HttpRetry;
+
 typedef struct HttpRequest HttpRequest;
 struct HttpRequest
 {
@@ -99,8 +109,20 @@ struct HttpRequest
 	/* Ask for a compressed response and decompress it.  Not for objects. */
 	bool		accept_compression;
 
-	/* Never send the request again once the server may have executed it. */
+	/*
+	 * Never send the request again once the server may have executed it,
+	 * unless one of the next two members allows that.
+	 */
 	bool		at_most_once;
+
+	/* Does status 503 with Retry-After permit a repeat? */
+	bool		repeats_if_asked;
+
+	/*
+	 * If positive, the server recognizes a repeat for this long after the
+	 * first attempt.  No repeat is sent later.
+	 */
+	int64_t		repeat_window_ms;
 
 	/* May it be sent again while in progress, or before it is awaited? */
 	HedgeClass	hedge;
@@ -124,7 +146,7 @@ struct HttpRequest
 	 * It sees every other response, including successful ones.  arena is
 	 * destroyed when it returns.
 	 */
-	bool		(*should_retry) (void *arg, LakeArena *arena,
+	HttpRetry	(*should_retry) (void *arg, LakeArena *arena,
 								 const HttpResponse *response);
 	void	   *arg;
 };
