@@ -83,9 +83,32 @@ may_have_data(const PatternWalk *walk, const LakeListEntry *entry)
 		fnmatch("*.[zZ][sS][tT]", entry->name, 0) == 0;
 }
 
+/*
+ * Returns the components that are the exact name of an entry.  Those are not patterns in that
+ * directory, or report[1].csv would stand for report1.csv.
+ */
+static Positions
+find_literals(const PatternWalk *walk, const LakeListEntry *entries, size_t count)
+{
+	Positions	literals = 0;
+
+	for (int i = 0; i < walk->count; i++)
+	{
+		if (strchr(walk->components[i], '*') != NULL)
+			continue;
+		for (size_t j = 0; j < count; j++)
+		{
+			if (strcmp(walk->components[i], entries[j].name) == 0)
+				literals |= POSITION(i);
+		}
+	}
+	return literals;
+}
+
 /* Returns the positions that are reached by matching one more name. */
 static Positions
-advance(const PatternWalk *walk, Positions positions, const LakeListEntry *entry)
+advance(const PatternWalk *walk, Positions positions, Positions literals,
+		const LakeListEntry *entry)
 {
 	Positions	next = 0;
 
@@ -100,7 +123,8 @@ advance(const PatternWalk *walk, Positions positions, const LakeListEntry *entry
 				next |= POSITION(i);
 		}
 		else if ((!is_hidden(entry) || walk->components[i][0] == entry->name[0]) &&
-				 fnmatch(walk->components[i], entry->name, 0) == 0)
+				 ((literals & POSITION(i)) != 0 ? strcmp(walk->components[i], entry->name) :
+				  fnmatch(walk->components[i], entry->name, 0)) == 0)
 			next |= POSITION(i + 1);
 	}
 	return next;
@@ -126,6 +150,7 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 	LakeListEntry *entries;
 	size_t		count;
 	bool		exists;
+	Positions	literals;
 
 	if (depth > MAX_LEVELS)
 		lake_throw(LAKE_ERROR_LIMIT, "directory \"%s\" is more than %d levels deep",
@@ -133,10 +158,11 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 	exists = walk->tree != NULL ?
 		tree_listing_get(walk->tree, scratch, directory, &entries, &count) :
 		lake_store_list(walk->store, scratch, directory, &entries, &count);
+	literals = exists ? find_literals(walk, entries, count) : 0;
 	for (size_t i = 0; exists && i < count; i++)
 	{
 		const LakeListEntry *entry = &entries[i];
-		Positions	next = advance(walk, positions, entry);
+		Positions	next = advance(walk, positions, literals, entry);
 
 		lake_check_interrupts();
 		walk->observe(walk->arg, directory, entry);

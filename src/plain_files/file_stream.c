@@ -4,6 +4,8 @@
  * Users overwrite such files, so they must bypass the disk cache.  Opening a file without its size
  * does that.
  */
+#include <errno.h>
+#include <iconv.h>
 #include <string.h>
 #include <strings.h>
 
@@ -14,6 +16,7 @@
 
 #define REMOTE_BLOCK_SIZE	((size_t) 4 << 20)
 #define MAX_BLOCKS			4
+#define CONVERSION_SIZE		8192
 
 typedef struct StreamBlock
 {
@@ -22,11 +25,23 @@ typedef struct StreamBlock
 	ReadBatch  *batch;
 } StreamBlock;
 
+typedef struct Conversion
+{
+	iconv_t		descriptor;
+	const char *encoding;
+	uint64_t	newlines;		/* converted so far */
+	size_t		source_length;
+	char		source[CONVERSION_SIZE];
+	char		result[CONVERSION_SIZE];
+	LakeBytes	unread;			/* the rest of result */
+} Conversion;
+
 struct FileStream
 {
 	LakeArena  *arena;
 	InputFile  *file;
 	CodecStream *decoder;
+	Conversion *conversion;		/* NULL if there is none */
 	StreamBlock blocks[MAX_BLOCKS]; /* a ring */
 	uint64_t	blocks_started;
 	uint64_t	blocks_received;
@@ -101,18 +116,11 @@ receive_block(FileStream *stream)
 	stream->bytes_received += block->range.len;
 }
 
-size_t
-file_stream_read(FileStream *stream, void *buffer, size_t size)
+static size_t
+read_decompressed(FileStream *stream, void *buffer, size_t size)
 {
 	size_t		done = 0;
 
-	if (stream->blocks_started > stream->blocks_received)
-		http_pool_poll();
-	if (stream->has_lookahead && size > 0)
-	{
-		((char *) buffer)[done++] = stream->lookahead;
-		stream->has_lookahead = false;
-	}
 	while (done < size && !stream->is_finished)
 	{
 		bool		is_last = stream->bytes_received == stream->file->size;
@@ -126,6 +134,90 @@ file_stream_read(FileStream *stream, void *buffer, size_t size)
 			receive_block(stream);
 	}
 	return done;
+}
+
+static void
+close_conversion(void *conversion)
+{
+	iconv_t		descriptor = ((Conversion *) conversion)->descriptor;
+
+	if (descriptor != (iconv_t) -1)
+		iconv_close(descriptor);
+}
+
+void
+file_stream_convert(FileStream *stream, const char *encoding)
+{
+	Conversion *conversion = lake_alloc(stream->arena, sizeof *conversion);
+
+	conversion->encoding = lake_strdup(stream->arena, encoding);
+	conversion->descriptor = (iconv_t) -1;
+	lake_defer(stream->arena, close_conversion, conversion);
+	if ((conversion->descriptor = iconv_open("UTF-8", encoding)) == (iconv_t) -1)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "this system cannot convert from encoding \"%s\"",
+				   encoding);
+	stream->conversion = conversion;
+}
+
+/* Converts more input, which can yield nothing.  Returns false at the end of the file. */
+static bool
+convert_more(FileStream *stream, Conversion *conversion)
+{
+	size_t		left = conversion->source_length;
+	size_t		room = CONVERSION_SIZE;
+	char	   *source = conversion->source;
+	char	   *result = conversion->result;
+	bool		has_failed;
+
+	left += read_decompressed(stream, source + left, CONVERSION_SIZE - left);
+	if (left == 0)
+		return false;
+
+	/* EINVAL means that the input ends within a character. */
+	has_failed = iconv(conversion->descriptor, &source, &left, &result, &room) == (size_t) -1 &&
+		(errno == EILSEQ || (errno == EINVAL && source == conversion->source));
+	conversion->unread = (LakeBytes) {(uint8_t *) conversion->result, CONVERSION_SIZE - room};
+	for (size_t i = 0; i < conversion->unread.len; i++)
+		conversion->newlines += conversion->result[i] == '\n';
+	if (has_failed)
+		lake_throw(LAKE_ERROR_ENCODING, "invalid byte sequence for encoding \"%s\" in line %llu",
+				   conversion->encoding, (unsigned long long) conversion->newlines + 1);
+	memmove(conversion->source, source, conversion->source_length = left);
+	return true;
+}
+
+static size_t
+read_converted(FileStream *stream, char *buffer, size_t size)
+{
+	LakeBytes  *unread = &stream->conversion->unread;
+	size_t		done = 0;
+
+	while (done < size && (unread->len > 0 || convert_more(stream, stream->conversion)))
+	{
+		size_t		len = unread->len < size - done ? unread->len : size - done;
+
+		memcpy(buffer + done, unread->data, len);
+		*unread = (LakeBytes) {unread->data + len, unread->len - len};
+		done += len;
+	}
+	return done;
+}
+
+size_t
+file_stream_read(FileStream *stream, void *buffer, size_t size)
+{
+	char	   *bytes = buffer;
+	size_t		done = 0;
+
+	if (stream->blocks_started > stream->blocks_received)
+		http_pool_poll();
+	if (stream->has_lookahead && size > 0)
+	{
+		bytes[done++] = stream->lookahead;
+		stream->has_lookahead = false;
+	}
+	return done + (stream->conversion != NULL ? read_converted(stream, bytes + done, size - done) :
+				   read_decompressed(stream, bytes + done, size - done));
 }
 
 void

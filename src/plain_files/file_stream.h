@@ -20,6 +20,12 @@ extern FileStream *file_stream_open(LakeArena *arena, ObjectStore *store, const 
 									int64_t size, LakeCodec codec);
 
 /*
+ * Makes a new stream convert its bytes to UTF-8, from an encoding that iconv() knows.  Reading then
+ * throws ENCODING for invalid input.
+ */
+extern void file_stream_convert(FileStream *stream, const char *encoding);
+
+/*
  * Stores the next size decompressed bytes in buffer and returns their number, which is less only
  * at the end.  Throws the errors of codec_stream_run() and of the store.
  */

@@ -66,7 +66,10 @@ read_row(RowFeed *feed)
 	{
 		reader->chunk.name = NULL;
 		if (!copy_input_next_file(reader->input))
+		{
+			copy_reader_finish(reader, &(KeyUsage) {0});
 			return false;
+		}
 		copy_reader_begin(reader, &(CopyChunk) {.name = llast(reader->input->names),
 												.lines = reader->input->skipped_lines,
 												.is_open_ended = true}, NULL);

@@ -180,7 +180,9 @@ require_empty_file(const CopyInput *input, const char *location)
 		!lake_file_find_status(input->store, input->arena, location, &status) || status.size > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
-				errmsg("no file matches \"%s\"", name_from_lake(location)));
+				errmsg("no file matches \"%s\"", name_from_lake(location)),
+				strpbrk(location, "?[\\") == NULL ? 0 :
+				errhint("Unless a file has exactly that name, ?, [ and \\ make it a pattern."));
 	if (format == COPY_FILE_PARQUET || format == COPY_FILE_BINARY ||
 		file_codec(input, location) != CODEC_NONE)
 		ereport(ERROR,
@@ -253,9 +255,13 @@ copy_input_next_file(CopyInput *input)
 		lake_arena_reset(input->arena);
 		if (input->dataset == NULL)
 		{
+			const char *utf16 = text_file_utf16(input->target->options);
+
 			file_window_advance(input->window, file->location);
 			input->stream = file_stream_open(input->arena, input->store, file->location, file->size,
 											 file_codec(input, file->location));
+			if (utf16 != NULL)
+				file_stream_convert(input->stream, utf16);
 			file_stream_skip_lines(input->stream, input->skipped_lines);
 			input->position += file_stream_position(input->stream);
 		}

@@ -21,7 +21,9 @@
 #include "catalogs/file_versions.h"
 #include "io/file.h"
 #include "io/uncommitted_files.h"
+#include "pg/config/option_value.h"
 #include "pg/copy/copy_output.h"
+#include "pg/csv_json/text_file.h"
 #include "pg/functions/parquet/loose_files.h"
 #include "pg/util/runtime_pg.h"
 #include "plain_files/committed_files.h"
@@ -249,6 +251,28 @@ copy_output_write(CopyOutput *output, const void *data, size_t size)
 		write_compressed(output, (LakeBytes) {data, size}, false);
 	else
 		lake_output_write(output->file, data, size);
+}
+
+/* Would our reader take this line for a spreadsheet's unused row? */
+static bool
+looks_unused(const CopyTarget *target, const char *line, size_t size)
+{
+	const char *delimiter;
+
+	if (target->format != COPY_FILE_CSV || target->location == NULL || size < 2 ||
+		memcmp(line, line + 1, size - 2) != 0)
+		return false;
+	delimiter = options_find_local(target->options, "delimiter");
+	return line[0] == (delimiter != NULL ? delimiter[0] : ',') &&
+		!text_file_keeps_unused_rows(target->options);
+}
+
+void
+copy_output_write_row(CopyOutput *output, const char *data, size_t size)
+{
+	if (looks_unused(output->target, data, size))
+		copy_output_write(output, "\n", 1);
+	copy_output_write(output, data, size);
 }
 
 void

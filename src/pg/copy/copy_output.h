@@ -38,6 +38,9 @@ extern void copy_output_begin(CopyOutput *output, const char *location);
 /* Appends bytes, and compresses them if the whole file is compressed. */
 extern void copy_output_write(CopyOutput *output, const void *data, size_t size);
 
+/* Likewise for one whole row of a text format. */
+extern void copy_output_write_row(CopyOutput *output, const char *data, size_t size);
+
 /* Completes the file.  Raises 58P02 if another has taken its name. */
 extern void copy_output_end(CopyOutput *output);
 

@@ -231,6 +231,24 @@ count_spellings(const char *column, char *const *fields, int field_count)
 	return count;
 }
 
+/* Raises an error if the values of a field may be meant for a column that no file has. */
+static void
+check_missing(const char *column, char *const *names, int count, const LakeSchema *schema)
+{
+	char	  **fields = field_names(schema);
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		bool		is_used = schema->fields[i].is_untyped;
+
+		CHECK_FOR_INTERRUPTS();
+		for (int j = 0; j < count && !is_used; j++)
+			is_used = column_names_fit(names[j], fields[i]);
+		if (!is_used)
+			column_names_report_unmatched(column, fields[i]);
+	}
+}
+
 CopyParquet *
 copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, bool is_exact)
 {
@@ -269,13 +287,9 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 			missing = lappend(missing, names[i]);
 	}
 	foreach_ptr(char, name, missing)
-	{
 		column_names_check_missing(name, fields, schema->field_count);
-		ereport(list_length(missing) == count ? ERROR : WARNING,
-				errcode(ERRCODE_UNDEFINED_COLUMN),
-				errmsg("column \"%s\" does not exist in the Parquet data", name),
-				errhint("List the columns to load after the name of the table."));
-	}
+	if (missing != NIL)
+		check_missing(linitial(missing), names, count, schema);
 
 	/* Binding each file reads its footer once more. */
 	*rows = (CopyParquet) {parser, input, names, is_exact, files_differ && !is_exact};

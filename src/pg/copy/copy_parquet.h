@@ -11,8 +11,8 @@
 typedef struct CopyParquet CopyParquet;
 
 /*
- * Binds each column of a COPY to the field in names[], and warns if no file has it.  Raises 42703
- * if that is so for all.  With is_exact, all fields must be used, and no value is rounded.  The
+ * Binds each column of a COPY to the field in names[].  Raises 42703 if no file has it while a
+ * field has no column.  With is_exact, all fields must be used, and no value is rounded.  The
  * result is palloc'd, and borrows the arguments.
  */
 extern CopyParquet *copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names,

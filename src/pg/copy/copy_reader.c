@@ -1,18 +1,21 @@
 /*
  * Turning the input of a COPY FROM into rows of its table, in any format.
  *
- * The server's parser reads its own formats, and is restarted for each file or chunk.  For JSON and
- * Parquet, it only lends its buffers, input functions and defaults.
+ * The server's parser splits the lines of CSV and text, and is restarted for each file or chunk.
+ * The rules of text_rows.h then apply, unless the command must mean what it does in PostgreSQL.  For
+ * JSON and Parquet, the parser only lends its buffers, input functions and defaults.
  */
 #include "postgres.h"
 
 #include "commands/progress.h"
 #include "mb/pg_wchar.h"
+#include "nodes/makefuncs.h"
 
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/copy/copy_reader.h"
-#include "pg/csv_json/column_names.h"
+#include "pg/copy/copy_survey.h"
+#include "pg/csv_json/date_input.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/fast_line.h"
 #include "pg/csv_json/inferred_type.h"
@@ -136,84 +139,95 @@ prepare_columns(CopyReader *reader, List *keys)
 	}
 }
 
-static TextRows *
-create_text_rows(CopyReader *reader)
-{
-	CopyFromState parser = reader->parser;
-	int			count = list_length(parser->attnumlist);
-	TextRows   *rows = text_rows_create(&reader->file, count, reader->keys);
-
-	text_file_attach(&reader->file, parser, reader->format == COPY_FILE_JSON, reader->options);
-	rows->has_header = parser->opts.header_line != COPY_HEADER_FALSE;
-	rows->rejects_unknown = reader->is_inferred;
-	for (int i = 0; i < count; i++)
-	{
-		int			index = list_nth_int(parser->attnumlist, i) - 1;
-
-		text_rows_request(rows, i, TupleDescAttr(parser->rel->rd_att, index)->atttypid,
-						  reader->is_inferred);
-	}
-	return rows;
-}
-
 /* Does the command need the server's own assignment of fields to columns? */
 static bool
 is_positional(const CopyReader *reader)
 {
-	return reader->parser->opts.header_line == COPY_HEADER_MATCH ||
-		compat_copy_has_long_header(&reader->parser->opts) ||
+	return compat_copy_has_long_header(&reader->parser->opts) ||
 		options_find_local(reader->options, "default") != NULL || reader->parser->attnumlist == NIL;
 }
 
 static void
-use_text_rows(CopyReader *reader)
+use_date_order(CopyReader *reader, const Spelling *spelling)
 {
-	if (compat_copy_has_long_header(&reader->parser->opts))
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("a HEADER of several lines cannot be used with load_from, SKIP or NULL_PADDING"),
-				errhint("Use SKIP to omit leading lines."));
+	CopyFromState parser = reader->parser;
+
+	foreach_int(attnum, parser->attnumlist)
+		date_input_install(&parser->in_functions[attnum - 1],
+						   TupleDescAttr(parser->rel->rd_att, attnum - 1)->atttypid, spelling);
+}
+
+void
+copy_reader_use_text_rows(CopyReader *reader)
+{
+	CopyFromState parser = reader->parser;
+	const char *delimiter = options_find_local(reader->options, "delimiter");
+	int			count = list_length(parser->attnumlist);
+
 	if (reader->format != COPY_FILE_JSON && is_positional(reader))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("HEADER MATCH and DEFAULT cannot be used with load_from, SKIP or NULL_PADDING"));
-	reader->text = create_text_rows(reader);
-	reader->parser->opts.header_line = COPY_HEADER_FALSE;
+				errmsg("DEFAULT and a HEADER of several lines cannot be used with the options of lakefdw"),
+				errhint("Use SKIP to omit leading lines."));
+	if (delimiter != NULL)
+		parser->opts.delim = pstrdup(delimiter);
+	parser->opts.header_line = COPY_HEADER_FALSE;
+	text_file_attach(&reader->file, parser, reader->format == COPY_FILE_JSON, reader->options);
+	reader->text = text_rows_create(&reader->file, count, reader->keys, reader->options);
+	reader->text->rejects_unknown = reader->is_inferred;
+	for (int i = 0; i < count; i++)
+	{
+		int			index = list_nth_int(parser->attnumlist, i) - 1;
+
+		text_rows_request(reader->text, i, TupleDescAttr(parser->rel->rd_att, index)->atttypid,
+						  reader->is_inferred);
+	}
+	use_date_order(reader, &reader->text->spelling.known);
 }
 
-/*
- * A command that names one self-contained file means what it does in PostgreSQL.  With a directory
- * or a pattern, nobody sees each file, so a header must not be ignored.
- */
+/* Gives the option header, whose value the server has parsed, the form that text_rows.h needs. */
+static void
+normalize_header(CopyReader *reader)
+{
+	int			header = reader->parser->opts.header_line;
+	ListCell   *cell;
+
+	if (compat_copy_has_long_header(&reader->parser->opts))
+		return;
+	reader->options = list_copy(reader->options);
+	foreach(cell, reader->options)
+	{
+		char	   *value = header == COPY_HEADER_MATCH ? "match" :
+			header == COPY_HEADER_FALSE ? "false" : "true";
+
+		if (strcmp(lfirst_node(DefElem, cell)->defname, "header") == 0)
+			lfirst(cell) = makeDefElem("header", (Node *) makeString(value), -1);
+	}
+}
+
 void
 copy_reader_open(CopyReader *reader, const CopyTarget *target)
 {
 	CopyFormatOptions *options = &reader->parser->opts;
-	FileList	files;
-	bool		is_one_file;
-	TextRows   *trial;
 
 	reader->input = copy_input_open(target, reader->parser->attnumlist);
-	files = reader->input->files;
-	if (reader->format > COPY_FILE_CSV || reader->text != NULL || target->location == NULL ||
-		files.count == 0)
+	if (reader->format == COPY_FILE_PARQUET)
+		use_date_order(reader, &reader->spelling.known);
+	if (reader->format == COPY_FILE_PARQUET || reader->format == COPY_FILE_BINARY ||
+		(target->location == NULL && !reader->is_strict))
 		return;
-	is_one_file = strcmp(files.files[0].location, target->location) == 0;
-	if (is_positional(reader))
+	if (!reader->is_strict && is_positional(reader))
 	{
-		if (!is_one_file && options->header_line == COPY_HEADER_TRUE)
+		/* Otherwise a header in another order would swap columns. */
+		if (options->header_line == COPY_HEADER_TRUE)
 			options->header_line = COPY_HEADER_MATCH;
+		use_date_order(reader, &reader->spelling.known);
 		return;
 	}
-	trial = create_text_rows(reader);
-	text_rows_begin(trial, files.files[0].location);
-	if (is_one_file && !text_rows_uses_directories(trial))
-		return;
-	use_text_rows(reader);
-
-	/* Parallel workers must do the same. */
-	reader->options = lappend(list_copy(reader->options),
-		makeDefElem(COPY_STRICT_OPTION, NULL, -1));
+	if (!reader->is_inferred)
+		reader->options = copy_survey(reader->input, reader->parser, reader->keys, reader->options);
+	reader->input->skipped_lines = text_file_skipped_lines(reader->options);
+	copy_reader_use_text_rows(reader);
 }
 
 bool
@@ -230,6 +244,43 @@ format_has_option(CopyFileFormat format, const DefElem *option)
 	return format != COPY_FILE_PARQUET || strcmp(option->defname, "freeze") == 0;
 }
 
+/* Notes lakefdw's own options, and returns the others.  Sets *keys from the internal ones. */
+static List *
+split_options(CopyReader *reader, List **keys)
+{
+	CopyFileFormat format = reader->format;
+	List	   *others = NIL;
+
+	foreach_node(DefElem, option, reader->options)
+	{
+		const char *name = option->defname;
+
+		if (options_is_word(COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION, name) &&
+			(option->arg == NULL || IsA(option->arg, List)))
+		{
+			reader->is_strict = true;
+			reader->is_inferred |= strcmp(name, COPY_INFERRED_OPTION) == 0;
+			*keys = (List *) option->arg;
+		}
+		else if ((format <= COPY_FILE_CSV && options_is_word("skip|null_padding", name)) ||
+				 ((format <= COPY_FILE_CSV || format == COPY_FILE_JSON) &&
+				  options_is_word(SPELLING_OPTIONS, name)) ||
+				 (format == COPY_FILE_PARQUET && strcmp(name, "date_order") == 0))
+			reader->is_strict = true;
+		else if (!format_has_option(format, option))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("COPY option \"%s\" cannot be used with format %s", name,
+						   copy_target_format_name(format)));
+		else if (strcmp(name, "encoding") == 0 && format != COPY_FILE_UNKNOWN &&
+				 format != COPY_FILE_BINARY && text_file_utf16(reader->options) != NULL)
+			others = lappend(others, makeDefElem("encoding", (Node *) makeString("UTF8"), -1));
+		else
+			others = lappend(others, option);
+	}
+	return others;
+}
+
 CopyReader *
 copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List *columns,
 				   List *options)
@@ -238,31 +289,12 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 	static const char binary_header[19] = "PGCOPY\n\377\r\n";
 	CopyReader *reader = palloc(sizeof *reader);
 	ErrorContextCallback context = {error_context_stack, copy_reader_describe, reader};
-	List	   *parser_options = NIL;
 	List	   *keys = NIL;
-	bool		is_strict = false;
+	List	   *parser_options;
 
-	*reader = (CopyReader) {format, columns, options,
+	*reader = (CopyReader) {format, columns, options, .is_strict = format == COPY_FILE_JSON,
 							.chunk = {.data = binary_header, .length = sizeof binary_header}};
-	foreach_node(DefElem, option, options)
-	{
-		if (options_is_word(COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION, option->defname) &&
-			(option->arg == NULL || IsA(option->arg, List)))
-		{
-			is_strict = true;
-			reader->is_inferred |= strcmp(option->defname, COPY_INFERRED_OPTION) == 0;
-			keys = (List *) option->arg;
-		}
-		else if (format <= COPY_FILE_CSV && options_is_word("skip|null_padding", option->defname))
-			is_strict = true;
-		else if (format_has_option(format, option))
-			parser_options = lappend(parser_options, option);
-		else
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("COPY option \"%s\" cannot be used with format %s", option->defname,
-						   copy_target_format_name(format)));
-	}
+	parser_options = split_options(reader, &keys);
 	error_context_stack = &context;
 	reader->parser = BeginCopyFrom(pstate, rel, NULL, NULL, false, read_bytes, columns,
 								   parser_options);
@@ -280,8 +312,8 @@ copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format, List
 		!reader->parser->opts.convert_selectively &&
 		options_find_local(options, "default") == NULL &&
 		options_find_local(options, "log_verbosity") == NULL;
-	if (format == COPY_FILE_JSON || (format <= COPY_FILE_CSV && is_strict))
-		use_text_rows(reader);
+	reader->spelling = text_spelling_of(options);
+	normalize_header(reader);
 	return reader;
 }
 
@@ -295,12 +327,10 @@ copy_reader_describe(void *arg)
 		return;
 	CopyFromErrorCallback(parser);
 	copy_input_describe(unconstify(char *, reader->chunk.name));
-	if (reader->format <= COPY_FILE_CSV || reader->format == COPY_FILE_JSON)
-		text_file_hint_encoding();
-	if (reader->format <= COPY_FILE_CSV && reader->text == NULL && parser->line_buf_valid &&
-		parser->opts.header_line != COPY_HEADER_MATCH &&
-		geterrcode() == ERRCODE_BAD_COPY_FILE_FORMAT)
-		errhint("The option SKIP omits leading lines, and NULL_PADDING accepts short ones.");
+	if (reader->format <= COPY_FILE_CSV || reader->format == COPY_FILE_JSON ||
+		(reader->format == COPY_FILE_PARQUET && geterrcode() == ERRCODE_DATETIME_FIELD_OVERFLOW &&
+		 parser->cur_attval != NULL))
+		text_file_hint();
 	if (reader->format <= COPY_FILE_CSV && !reader->is_inferred && parser->cur_lineno == 1 &&
 		parser->cur_attval != NULL && isalpha((unsigned char) parser->cur_attval[0]) &&
 		ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
@@ -333,7 +363,10 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk, const FieldMap *ma
 		reader->file.is_inline = chunk->name[0] == '\0';
 		text_rows_begin(reader->text, name_to_lake(chunk->name));
 		if (chunk->is_continuation)
+		{
 			reader->text->map = *map;
+			reader->file.is_spaced = map->is_spaced;
+		}
 	}
 	else if (reader->format == COPY_FILE_PARQUET)
 		copy_parquet_begin(reader->parquet);
@@ -355,19 +388,8 @@ copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map
 		(void) text_rows_next(reader->text);
 	MemoryContextSwitchTo(caller);
 	ResetExprContext(reader->econtext);
-	reader->text->unmatched = NULL;
 	*map = reader->text->map;
 	return map->is_known;
-}
-
-/* One warning is enough for any number of files. */
-static void
-warn_of_unmatched(CopyReader *reader)
-{
-	if (reader->text->unmatched == NULL || reader->has_warned)
-		return;
-	reader->has_warned = true;
-	column_names_warn_unmatched(reader->text->unmatched);
 }
 
 /* Applies FORCE_NULL and FORCE_NOT_NULL to the input for an attribute. */
@@ -390,12 +412,13 @@ evaluate_defaults(CopyReader *reader, Datum *values, bool *nulls)
 												 &nulls[parser->defmap[i]]);
 }
 
-/* Does what NextCopyFrom() does with the fields of a line. */
+/* Does what NextCopyFrom() does with the fields of the current line. */
 static void
-convert_fields(CopyReader *reader, char *const *fields, Datum *values, bool *nulls)
+convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 {
 	CopyFromState parser = reader->parser;
 	TupleDesc	desc = RelationGetDescr(parser->rel);
+	TextRows   *text = reader->text;
 	bool		has_error = false;
 
 	for (int i = 0; i < list_length(parser->attnumlist); i++)
@@ -404,7 +427,10 @@ convert_fields(CopyReader *reader, char *const *fields, Datum *values, bool *nul
 		Form_pg_attribute attribute = TupleDescAttr(desc, index);
 
 		parser->cur_attname = NameStr(attribute->attname);
-		parser->cur_attval = forced_input(&parser->opts, index, fields[i]);
+		parser->cur_attval = text != NULL ? text->values[i] : parser->raw_fields[i];
+		if (text != NULL)
+			parser->cur_attval = text_rows_input(text, i);
+		parser->cur_attval = forced_input(&parser->opts, index, parser->cur_attval);
 		nulls[index] = parser->cur_attval == NULL;
 		if (reader->is_inferred)
 			inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
@@ -433,11 +459,10 @@ read_row(CopyReader *reader, Datum *values, bool *nulls)
 	{
 		if (!text_rows_next(reader->text))
 			return false;
-		warn_of_unmatched(reader);
-		convert_fields(reader, reader->text->values, values, nulls);
+		convert_fields(reader, values, nulls);
 	}
 	else if (reader->uses_fast_line && fast_line_read(parser, list_length(parser->attnumlist)))
-		convert_fields(reader, parser->raw_fields, values, nulls);
+		convert_fields(reader, values, nulls);
 	else
 		return NextCopyFrom(parser, reader->econtext, values, nulls);
 	return true;
@@ -464,4 +489,18 @@ copy_reader_next(CopyReader *reader, Datum *values, bool *nulls)
 				errmsg("end-of-copy marker found in CSV file"),
 				errhint("Quote a value that consists of \"\\.\"."));
 	return is_found;
+}
+
+void
+copy_reader_finish(CopyReader *reader, KeyUsage *usage)
+{
+	ErrorContextCallback context = {error_context_stack, copy_input_describe};
+
+	if (reader->text == NULL || reader->input->names == NIL)
+		return;
+	context.arg = llast(reader->input->names);
+	error_context_stack = &context;
+	text_rows_add_usage(reader->text, usage);
+	key_usage_check(usage, reader->text->count, reader->keys);
+	error_context_stack = context.previous;
 }

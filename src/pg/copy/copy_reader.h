@@ -24,6 +24,7 @@ typedef struct CopyReader
 	List	   *columns;		/* the command's, as are the options */
 	List	   *options;
 	bool		is_inferred;
+	bool		is_strict;		/* do text_rows.h's rules apply even to STDIN? */
 	char	  **keys;
 	CopyFromState parser;
 	ExprContext *econtext;
@@ -35,7 +36,7 @@ typedef struct CopyReader
 	Size		row_bytes;		/* read for the current row */
 	TextFile	file;
 	TextRows   *text;			/* NULL unless its rules apply */
-	bool		has_warned;		/* of a column that a header lacks? */
+	TextSpelling spelling;		/* of dates, if text is NULL */
 	struct CopyParquet *parquet;
 } CopyReader;
 
@@ -47,8 +48,14 @@ typedef struct CopyReader
 extern CopyReader *copy_reader_create(ParseState *pstate, Relation rel, CopyFileFormat format,
 									  List *columns, List *options);
 
-/* Sets input to the files of a target.  Raises the errors of copy_input_open(). */
+/*
+ * Sets input to the files of a target, and completes the options from their contents.  Raises the
+ * errors of copy_input_open() and csv_dialect_detect().
+ */
 extern void copy_reader_open(CopyReader *reader, const CopyTarget *target);
+
+/* Applies the rules of text_rows.h.  A worker calls this if the leader's reader has them. */
+extern void copy_reader_use_text_rows(CopyReader *reader);
 
 /* Does an option concern the insertion of rows, rather than their format? */
 extern bool copy_reader_is_insert_option(const DefElem *option);
@@ -70,5 +77,8 @@ extern bool copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, F
  * chunk.  The values last until the next call.
  */
 extern bool copy_reader_next(CopyReader *reader, Datum *values, bool *nulls);
+
+/* Raises the error of key_usage_check() after the last row.  usage covers any other processes. */
+extern void copy_reader_finish(CopyReader *reader, KeyUsage *usage);
 
 #endif							/* LAKE_COPY_READER_H */

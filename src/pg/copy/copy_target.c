@@ -16,6 +16,7 @@
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_target.h"
+#include "pg/csv_json/text_spelling.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/relation.h"
@@ -141,8 +142,8 @@ is_ours(const CopyStmt *statement)
 	{
 		const char *format = strcmp(option->defname, "format") == 0 ? defGetString(option) : "";
 
-		if (options_is_word("server|compression|skip|null_padding|partition_by|file_size_bytes",
-							option->defname) ||
+		if (options_is_word("server|compression|skip|null_padding|partition_by|file_size_bytes|"
+							SPELLING_OPTIONS, option->defname) ||
 			strcmp(format, "parquet") == 0 || (strcmp(format, "json") == 0 && !server_has_json))
 			return true;
 	}

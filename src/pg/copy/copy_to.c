@@ -20,6 +20,7 @@
 #include "miscadmin.h"
 #include "tcop/tcopprot.h"
 #include "utils/backend_progress.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -30,6 +31,7 @@
 #include "pg/copy/export_files.h"
 #include "pg/datum/result_type.h"
 #include "pg/util/compat_copy.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
 
@@ -87,7 +89,7 @@ divert_message(char type, const char *data, size_t size)
 	if (type == 'H')
 		copy_output_begin(diverting->output, diverting->output->target->location);
 	else if (type == 'd')
-		copy_output_write(diverting->output, data, size);
+		copy_output_write_row(diverting->output, data, size);
 	else if (type != 'c' && diverting->has_client)
 		return connection->putmessage(type, data, size);
 	return 0;
@@ -297,7 +299,11 @@ copy_to_run(const UtilityCall *call, const CopyTarget *target)
 	CopyOutput *output = copy_output_create(target);
 	ExportRun	run = {.output = output};
 	ExportRequest *outer = copy_to_request; /* the planner can call functions */
+	int			nest_level = NewGUCNestLevel();
 
+	/* A file does not record the order of its dates, and must load back in any session. */
+	if (target->location != NULL && target->format <= COPY_FILE_CSV)
+		setting_override("datestyle", "ISO");
 	PG_TRY();
 	{
 		export_rows(&run, call);
@@ -311,6 +317,7 @@ copy_to_run(const UtilityCall *call, const CopyTarget *target)
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	AtEOXact_GUC(true, nest_level);
 	copy_to_request = outer;
 	pgstat_progress_end_command();
 	MemoryContextDelete(output->context);

@@ -49,7 +49,7 @@ file_location(const ExportFiles *files)
 static void
 write_line(ExportFiles *files, const char *line)
 {
-	copy_output_write(files->output, line, strlen(line));
+	copy_output_write_row(files->output, line, strlen(line));
 }
 
 static void

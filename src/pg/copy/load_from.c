@@ -27,7 +27,8 @@
 #include "plain_files/dataset.h"
 
 #define FILE_PARAMETERS \
-	"format|compression|header|delimiter|quote|escape|null|encoding|skip|null_padding"
+	"format|compression|header|delimiter|quote|escape|null|encoding|skip|null_padding|" \
+	SPELLING_OPTIONS
 
 struct LoadFrom
 {
@@ -200,7 +201,6 @@ load_from_prepare(CreateStmt *statement)
 		const TextLayout *layout = load->target->format == COPY_FILE_PARQUET ?
 			parquet_layout(load) : text_layout(load, TEXT_SAMPLE_ALL, NIL);
 
-		text_layout_advise(layout);
 		load->copy->options = lappend(load->copy->options, add_columns(statement, layout));
 	}
 	return load;
@@ -236,7 +236,7 @@ choose_columns(LoadFrom *load, TupleDesc desc)
 	if (!layout->has_header || list_length(load->copy->attlist) == Min(count, layout->column_count))
 		return makeDefElem(COPY_STRICT_OPTION, NULL, -1);
 
-	/* Both sides have names left.  Unless these are renamed, COPY warns. */
+	/* Both sides have names left.  Unless these are renamed, COPY fails. */
 	load->copy->attlist = NIL;
 	for (int i = 0; count == layout->column_count && i < count; i++)
 	{

@@ -68,13 +68,15 @@ typedef struct SharedCopy
 	CopyFileFormat format;
 	Size		chunk_bytes;
 	int			capacity;		/* of the queue */
+	bool		uses_text_rows;
 	pg_atomic_uint64 rows;		/* of all processes, for progress reports */
 	pg_atomic_uint64 loading[MAX_PROCESSES];	/* their current chunks */
 	ConditionVariable changed;
-	LWLock		lock;			/* protects the next three fields */
+	LWLock		lock;			/* protects the next four fields */
 	uint64		queued;
 	uint64		claimed;
 	bool		is_complete;
+	KeyUsage	usage;			/* of the processes that have finished */
 	QueuedChunk queue[QUEUED_CHUNKS];
 	char		data[FLEXIBLE_ARRAY_MEMBER];	/* theirs, then copy_clauses() */
 } SharedCopy;
@@ -322,6 +324,12 @@ load_share(CopyLoad *load, const ParallelWrite *write)
 		queue_files(load);
 	while (load_queued_chunk(load))
 		continue;
+	if (load->reader->text != NULL)
+	{
+		LWLockAcquire(&load->shared->lock, LW_EXCLUSIVE);
+		text_rows_add_usage(load->reader->text, &load->shared->usage);
+		LWLockRelease(&load->shared->lock);
+	}
 	ExecDropSingleTupleTableSlot(load->row);
 	shared_insert_finish(write->shared, load->inserter, load->rows);
 }
@@ -339,6 +347,8 @@ lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc)
 	};
 
 	pgstat_progress_end_command();
+	if (shared->uses_text_rows)
+		copy_reader_use_text_rows(load.reader);
 	load.inserter = shared_insert_attach(write.shared);
 	load_share(&load, &write);
 	FreeExecutorState(load.estate);
@@ -371,7 +381,7 @@ load_in_parallel(CopyLoad *load)
 	uint64		rows;
 
 	*shared = (SharedCopy) {RelationGetRelid(reader->parser->rel), reader->format, chunk_bytes,
-							capacity};
+							capacity, reader->text != NULL};
 	pg_atomic_init_u64(&shared->rows, 0);
 	for (int i = 0; i < MAX_PROCESSES; i++)
 		pg_atomic_init_u64(&shared->loading[i], NO_CHUNK);
@@ -384,6 +394,7 @@ load_in_parallel(CopyLoad *load)
 			errmsg_internal("COPY uses %d parallel workers", write.context->nworkers_launched));
 	load_share(load, &write);
 	WaitForParallelWorkersToFinish(write.context);
+	copy_reader_finish(load->reader, &shared->usage);
 	(void) shared_insert_collect(write.shared, load->inserter);
 	rows = pg_atomic_read_u64(&shared->rows);
 	parallel_write_end(&write);
@@ -421,7 +432,7 @@ has_plain_options(List *options)
 {
 	const char *plain =
 		"delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
-	"null_padding|skip|" COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
+	"null_padding|skip|" SPELLING_OPTIONS "|" COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
 
 	foreach_node(DefElem, option, options)
 	{

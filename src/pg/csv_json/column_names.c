@@ -3,9 +3,11 @@
  */
 #include "postgres.h"
 
+#include <locale.h>
+#include <wctype.h>
+
 #include "catalog/heap.h"
 #include "mb/pg_wchar.h"
-#include "parser/scansup.h"
 
 #include "base/bytes_map.h"
 #include "base/name_match.h"
@@ -27,10 +29,24 @@ allocate_names(int count)
 	return palloc_array(char *, count);
 }
 
+/* Advances past leading spaces, and returns the length without trailing ones. */
+static int
+trim(const char **name)
+{
+	int			length;
+
+	*name += strspn(*name, " ");
+	for (length = strlen(*name); length > 0 && (*name)[length - 1] == ' ';)
+		length--;
+	return length;
+}
+
 static char *
 name_or_position(const char *field, int index)
 {
-	return field == NULL || field[0] == '\0' ? psprintf("column%d", index + 1) : pstrdup(field);
+	int			length = field == NULL ? 0 : trim(&field);
+
+	return length == 0 ? psprintf("column%d", index + 1) : pnstrdup(field, length);
 }
 
 /* Returns how many bytes of a name leave room for a number in an identifier. */
@@ -74,7 +90,7 @@ column_names_choose(char *const *fields, int count)
 		char	   *stem = name_or_position(fields[i], i);
 		int			len = strlen(stem);
 
-		names[i] = len < NAMEDATALEN ? stem : downcase_truncate_identifier(stem, len, false);
+		names[i] = pnstrdup(stem, pg_mbcliplen(stem, len, NAMEDATALEN - 1));
 		for (int n = i + 1; bytes_map_find(&taken, text_as_bytes(names[i])) != NULL ||
 			 SystemAttributeByName(names[i]) != NULL; n++)
 			names[i] = psprintf("%.*s_%d", stem_length(stem), stem, n);
@@ -97,12 +113,47 @@ column_names_original(const char *name)
 	return reserved != NULL ? NameStr(reserved->attname) : name;
 }
 
+/* Reads a character in lower case.  No locale of the database may decide which names match. */
+static pg_wchar
+next_folded(const char **at)
+{
+	static locale_t unicode = (locale_t) 0;
+	const unsigned char *bytes = (const unsigned char *) *at;
+
+	if (!IS_HIGHBIT_SET(*bytes) || GetDatabaseEncoding() != PG_UTF8 ||
+		strnlen(*at, MAX_MULTIBYTE_CHAR_LEN) < pg_utf_mblen(bytes))
+		return pg_ascii_tolower(*(*at)++);
+	*at += pg_utf_mblen(bytes);
+	if (unicode == (locale_t) 0)
+		unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t) 0);
+	if (unicode == (locale_t) 0)
+		return utf8_to_unicode(bytes);
+
+	/* Some letters, such as sigma, have two lower cases. */
+	return towlower_l(towupper_l(utf8_to_unicode(bytes), unicode), unicode);
+}
+
+static bool
+are_equal_folded(const char *a, const char *b)
+{
+	int			a_length = trim(&a);
+	int			b_length = trim(&b);
+	const char *a_end = a + a_length;
+	const char *b_end = b + b_length;
+
+	while (a < a_end && b < b_end)
+	{
+		if (next_folded(&a) != next_folded(&b))
+			return false;
+	}
+	return a == a_end && b == b_end;
+}
+
 bool
 column_names_are_similar(const char *a, const char *b)
 {
-	return name_compare(a, b) != NAME_MISSING ||
-		name_compare(column_names_original(a), b) != NAME_MISSING ||
-		name_compare(a, column_names_original(b)) != NAME_MISSING;
+	return are_equal_folded(a, b) || are_equal_folded(column_names_original(a), b) ||
+		are_equal_folded(a, column_names_original(b));
 }
 
 void
@@ -283,10 +334,11 @@ column_names_match_header(char *const *columns, const Oid *types, int column_cou
 }
 
 void
-column_names_warn_unmatched(const char *column)
+column_names_report_unmatched(const char *column, const char *field)
 {
-	ereport(WARNING,
-			errmsg("column \"%s\" is null for files whose header lacks it", column),
-			errdetail("The header has other columns, which are not loaded."),
-			errhint("To match columns by position, set header to false and skip to 1."));
+	ereport(ERROR,
+			errcode(ERRCODE_UNDEFINED_COLUMN),
+			errmsg("column \"%s\" is not in the data, while field \"%s\" has no column",
+				   column, field),
+			errhint("If they are the same, rename the column, or give a foreign table the column option column_name.  Otherwise omit the column from the column list, or add one for the field."));
 }

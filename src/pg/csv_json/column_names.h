@@ -8,7 +8,8 @@
 
 /*
  * Returns distinct keys for the count fields of a CSV header, which may be NULL.  A key is the
- * whole name, and "v__2" for the second "v", so that it means the same in every file.
+ * whole name without outer spaces, and "v__2" for the second "v", so that it means the same in
+ * every file.
  */
 extern char **column_names_of_header(char *const *fields, int count);
 
@@ -18,7 +19,7 @@ extern char **column_names_choose(char *const *fields, int count);
 /* Returns the reserved name that a name such as xmin_3 replaces, or else name itself. */
 extern const char *column_names_original(const char *name);
 
-/* Do two names differ only in case, or in that one of them replaces a reserved name? */
+/* Do two names differ only in case and outer spaces, or in that one replaces a reserved name? */
 extern bool column_names_are_similar(const char *a, const char *b);
 
 /* Can a column stand for a field?  Its name must be similar, or the truncation of a long one. */
@@ -51,9 +52,9 @@ extern void column_names_report_ambiguous(const char *column, const char *first,
 										  const char *second);
 
 /*
- * Warns of a column that has no field, in a header with a field that has no column.  If the two
- * only differ in spelling, the values would otherwise be lost silently.
+ * Raises 42703 for a column that has no field, while a field has no column.  If the two only differ
+ * in spelling, the values would otherwise be lost silently.
  */
-extern void column_names_warn_unmatched(const char *column);
+[[noreturn]] extern void column_names_report_unmatched(const char *column, const char *field);
 
 #endif							/* LAKE_COLUMN_NAMES_H */

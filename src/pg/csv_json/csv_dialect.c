@@ -5,25 +5,32 @@
  */
 #include "postgres.h"
 
-#include "commands/copyfrom_internal.h"
+#include "mb/pg_wchar.h"
 #include "parser/parse_coerce.h"
 #include "utils/builtins.h"
 
 #include "base/text.h"
 #include "pg/config/option_value.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/csv_dialect.h"
 #include "pg/csv_json/inferred_type.h"
 #include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_spelling.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
 #define TRIAL_LINES 200
 
+/* How many lines below the first are tried as the header */
+#define MAX_CANDIDATES 8
+
+/* In order of preference */
+#define DELIMITERS ",\t;|"
+
 typedef struct TrialColumn
 {
 	char	   *first;			/* its field in the first line, or "" */
-	bool		repeats_first;
 	TypeEvidence evidence;		/* of the other lines */
 } TrialColumn;
 
@@ -31,26 +38,82 @@ typedef struct DialectTrial
 {
 	ObjectStore *store;
 	const MatchedFile *source;
+	const DeclaredFields *declared;
 	List	   *options;
 	LakeArena  *arena;			/* owns columns */
-	TrialColumn *columns;
+	TrialColumn *columns;		/* for at most MaxHeapAttributeNumber fields */
+	int			column_count;
 	int			width;			/* of the first line */
 	int			lines;			/* that are not blank */
 	int			split_lines;	/* those with several fields */
-	int			title_lines;	/* up to the last that could be in a title */
-	bool		is_past_title;
 	bool		is_ragged;
+	bool		has_failed;
+	bool		has_delimiter[sizeof DELIMITERS];	/* in any line? */
+
+	/* For each line that is fuller than all above it, the number of those */
+	int			candidates[MAX_CANDIDATES];
+	int			candidate_count;
+	int			max_filled;
+	int			last_line;
 } DialectTrial;
 
 /* What the fields of a first line look like */
 typedef struct HeaderVotes
 {
+	int			filled;			/* are not empty */
+	int			matches;		/* name a declared column */
 	int			names;			/* do not parse as their column's type */
 	int			values;			/* do */
+	int			years;			/* those values that could also name a column */
 	int			likely_values;	/* in text columns, which accept anything */
 } HeaderVotes;
 
+typedef enum FirstLine
+{
+	FIRST_IS_HEADER,
+	FIRST_IS_DATA,
+	FIRST_IS_UNCLEAR
+} FirstLine;
+
+/* How well a delimiter fits, from worst to best */
+typedef enum DelimiterFit
+{
+	FITS_NOTHING,
+	FITS_MOST_LINES,
+	FITS_ALL_LINES,
+	FITS_COLUMN_COUNT,
+	FITS_NAMES
+} DelimiterFit;
+
 /* ---- trials ---- */
+
+/* Adds a value in any of its readings, since only its type matters here. */
+static void
+add_value(TypeEvidence *evidence, const char *text)
+{
+	static const Spelling any = {READINGS_OF_NUMBERS | READINGS_OF_DATES};
+	SpelledValue value;
+
+	text_spelling_read(&any, SPELLED_NUMBER, text, &value);
+	if (value.readings == 0)
+		text_spelling_read(&any, SPELLED_DATE, text, &value);
+	inferred_type_add(evidence, value.readings != 0 ? value.plain : text + strspn(text, " "), false);
+}
+
+/* A title or a label has fewer fields than the header, even if a spreadsheet has padded it. */
+static void
+note_candidate(DialectTrial *trial, const TextFile *file, int filled)
+{
+	const char *first = file->fields[0];
+
+	if (file->line[0] == '#' ||
+		(filled == 2 && first != NULL && first[0] != '\0' && first[strlen(first) - 1] == ':'))
+		filled = 1;
+	if (filled > trial->max_filled && trial->lines > 1 && trial->candidate_count < MAX_CANDIDATES)
+		trial->candidates[trial->candidate_count++] = trial->last_line;
+	trial->max_filled = Max(trial->max_filled, filled);
+	trial->last_line = text_file_line(file);
+}
 
 static void
 add_line(DialectTrial *trial, const TextFile *file)
@@ -61,29 +124,24 @@ add_line(DialectTrial *trial, const TextFile *file)
 	if (is_first)
 	{
 		trial->width = file->field_count;
-		trial->columns = lake_alloc_array(trial->arena, trial->width, sizeof(TrialColumn));
+		trial->column_count = Min(trial->width, MaxHeapAttributeNumber);
+		trial->columns = lake_alloc_array(trial->arena, trial->column_count, sizeof(TrialColumn));
 	}
-	for (int i = 0; i < file->field_count; i++)
+	for (int i = 0; i < Min(file->field_count, MaxHeapAttributeNumber); i++)
 	{
 		const char *text = file->fields[i] != NULL ? file->fields[i] : "";
 
-		CHECK_FOR_INTERRUPTS();
-		filled += i > 0 && text[0] != '\0';
+		filled += text[0] != '\0';
 		if (is_first)
 			trial->columns[i].first = lake_strdup(trial->arena, text);
-		else if (i < trial->width)
-		{
-			inferred_type_add(&trial->columns[i].evidence, text, false);
-			trial->columns[i].repeats_first |= strcmp(text, trial->columns[i].first) == 0;
-		}
+		else if (i < trial->column_count)
+			add_value(&trial->columns[i].evidence, text);
 	}
+	for (int i = 0; DELIMITERS[i] != '\0'; i++)
+		trial->has_delimiter[i] |= strchr(file->line, DELIMITERS[i]) != NULL;
 	trial->split_lines += file->field_count > 1;
 	trial->is_ragged |= file->field_count != trial->width;
-
-	/* A spreadsheet pads its title with delimiters. */
-	trial->is_past_title |= filled > 0 && file->line[0] != '#';
-	if (!trial->is_past_title)
-		trial->title_lines = file->copy->cur_lineno;
+	note_candidate(trial, file, filled);
 }
 
 static void
@@ -100,13 +158,15 @@ read_lines(void *arg)
 static DialectTrial
 try_option(const DialectTrial *base, const char *name, const char *value)
 {
-	DialectTrial trial = {base->store, base->source, list_copy(base->options), base->arena};
+	DialectTrial trial = {
+		base->store, base->source, base->declared, list_copy(base->options), base->arena
+	};
 	MemoryContext caller;
 
 	options_set_default(&trial.options, name, value);
 	caller = MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
 	if (!lake_try_data(read_lines, &trial))
-		trial.is_ragged = true;
+		trial.is_ragged = trial.has_failed = true;
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	return trial;
 }
@@ -125,55 +185,107 @@ value_category(const char *text, const TypeEvidence *evidence)
 	return TypeCategory(inferred_type_of_values(evidence));
 }
 
+static bool
+is_declared(const DialectTrial *trial, const char *field)
+{
+	CHECK_FOR_INTERRUPTS();
+	foreach_ptr(char, name, trial->declared->names)
+	{
+		if (column_names_fit(name, field))
+			return true;
+	}
+	return false;
+}
+
+static bool
+is_year(const char *text)
+{
+	return strlen(text) == 4 && strspn(text, "0123456789") == 4 &&
+		(strncmp(text, "19", 2) == 0 || strncmp(text, "20", 2) == 0);
+}
+
 static HeaderVotes
 count_votes(const DialectTrial *trial)
 {
 	HeaderVotes votes = {0};
 
-	for (int i = 0; i < Min(trial->width, MaxHeapAttributeNumber); i++)
+	for (int i = 0; i < trial->column_count; i++)
 	{
 		const TrialColumn *column = &trial->columns[i];
 		const char *text = column->first;
-		Oid			type = inferred_type_of_values(&column->evidence);
 		TypeEvidence first = {0};
+		Oid			type;
 
 		if (text[0] == '\0')
 			continue;
-		inferred_type_add(&first, text, false);
+		votes.filled++;
+		votes.matches += is_declared(trial, text);
+		add_value(&first, text);
+		type = inferred_type_of_values(column->evidence.has_values ? &column->evidence : &first);
 		if (type == TEXTOID)
-			votes.likely_values += column->repeats_first ||
-				text[strspn(text, "0123456789 +-.,:/$%")] == '\0';
+			votes.likely_values += text[strspn(text, "0123456789 +-.,:/$%")] == '\0';
 		else if (first.null_marker != NULL || value_category(text, &first) == TypeCategory(type))
+		{
 			votes.values++;
+			votes.years += is_year(text);
+		}
 		else
 			votes.names++;
 	}
 	return votes;
 }
 
-/* The first line is a header unless its fields parse as the types of their columns. */
-static bool
-detect_header(const DialectTrial *trial, List *declared)
+/*
+ * COPY's exports have no header by default, and their first row can have a column's name as a
+ * value.  So for COPY, only the names of the table's columns can make a line a header.
+ */
+static FirstLine
+judge_for_copy(const HeaderVotes *votes, int width)
+{
+	if (votes->matches == 0)
+		return FIRST_IS_DATA;
+	if ((votes->matches == width && width > 1) ||
+		(votes->names > 0 && votes->values == votes->years))
+		return FIRST_IS_HEADER;
+	return votes->values == 0 && 2 * votes->matches >= votes->filled ?
+		FIRST_IS_UNCLEAR : FIRST_IS_DATA;
+}
+
+/* The first line is a header if it names the columns, or does not parse as their types. */
+static FirstLine
+judge_first_line(const DialectTrial *trial)
 {
 	HeaderVotes votes = count_votes(trial);
-	int			matches = 0;
-	bool		has_header;
 
-	for (int i = 0; i < trial->width; i++)
-	{
-		CHECK_FOR_INTERRUPTS();
-		foreach_ptr(char, name, declared)
-			matches += pg_strcasecmp(name, trial->columns[i].first) == 0;
-	}
-	if (matches >= trial->width || (votes.names > 0 && votes.values == 0))
-		return true;
-	has_header = votes.names > 0 || matches > votes.values ||
-		(votes.values == 0 && declared == NIL && 2 * votes.likely_values < trial->width);
-	ereport(NOTICE,
-			has_header ? errmsg("assuming that the first line is a header") :
-			errmsg("assuming that the first line is data"),
-			errhint("If that is wrong, set the option header."));
-	return has_header;
+	if (trial->declared->is_copy && options_find_local(trial->options, "header") == NULL)
+		return judge_for_copy(&votes, trial->width);
+	if ((votes.matches > votes.values && 2 * votes.matches >= votes.filled) ||
+		(votes.matches > 0 && votes.matches == votes.filled) ||
+		(votes.names > 0 && votes.values == votes.years))
+		return FIRST_IS_HEADER;
+	if (votes.names == 0 &&
+		(votes.values > votes.years || 2 * votes.likely_values >= votes.filled))
+		return FIRST_IS_DATA;
+	return FIRST_IS_UNCLEAR;
+}
+
+static bool
+detect_header(const DialectTrial *trial)
+{
+	FirstLine	first = judge_first_line(trial);
+
+	if (first == FIRST_IS_UNCLEAR && !trial->has_failed &&
+		!(trial->is_ragged && options_find_local(trial->options, "null_padding") == NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("first line could be a header or data"),
+				errdetail("Its first field is \"%.*s\".",
+						  pg_mbcliplen(trial->columns[0].first, strlen(trial->columns[0].first),
+									   NAMEDATALEN), trial->columns[0].first),
+				errhint("Set the option header to true or false.  If the header is further down, also set the option skip."));
+
+	/* A malformed file is better explained by the reader. */
+	return first == FIRST_IS_HEADER || (first == FIRST_IS_UNCLEAR && !trial->declared->is_copy);
 }
 
 /* ---- the delimiter and the title ---- */
@@ -185,62 +297,85 @@ try_delimiter(const DialectTrial *base, const char *delimiter)
 	DialectTrial whole = try_option(base, "delimiter", delimiter);
 	const char *header = options_find_local(base->options, "header");
 	bool		has_header = true;
-	DialectTrial rest;
-	HeaderVotes votes;
 
-	if (whole.title_lines == 0 || !whole.is_past_title ||
-		(header != NULL && parse_bool(header, &has_header) && !has_header))
+	if (options_find_local(base->options, "skip") != NULL ||
+		(header != NULL && parse_bool(header, &has_header) && !has_header) ||
+		judge_first_line(&whole) == FIRST_IS_HEADER)
 		return whole;
-	rest = try_option(&whole, "skip", psprintf("%d", whole.title_lines));
-	votes = count_votes(&rest);
-	return !rest.is_ragged && votes.names > 0 && votes.values == 0 ? rest : whole;
+	for (int i = whole.candidate_count - 1; i >= 0; i--)
+	{
+		DialectTrial rest = try_option(&whole, "skip", psprintf("%d", whole.candidates[i]));
+
+		if (judge_first_line(&rest) == FIRST_IS_HEADER &&
+			(!rest.is_ragged || count_votes(&rest).matches > 0))
+			return rest;
+	}
+	return whole;
 }
 
-/*
- * Chooses the delimiter that yields the most columns.  Failing that, one that splits most lines is
- * chosen, so that a malformed file is not read as a single column.
- */
+/* A delimiter that splits only most lines counts, lest a malformed file be read as one column. */
+static DelimiterFit
+judge_delimiter(const DialectTrial *trial)
+{
+	const DeclaredFields *declared = trial->declared;
+
+	if (count_votes(trial).matches > 0 && judge_first_line(trial) != FIRST_IS_DATA)
+		return FITS_NAMES;
+	if (trial->width > 0 &&
+		(trial->width == declared->stored || trial->width == list_length(declared->names)))
+		return FITS_COLUMN_COUNT;
+	if (!trial->is_ragged && trial->width > 1)
+		return FITS_ALL_LINES;
+	return trial->width > 1 || trial->split_lines > trial->lines / 2 ?
+		FITS_MOST_LINES : FITS_NOTHING;
+}
+
+/* Chooses the delimiter that fits best.  Each trial reads the file, so useless ones are omitted. */
 static DialectTrial
 choose_delimiter(const DialectTrial *base)
 {
-	static const char *const delimiters[] = {",", "\t", ";", "|"};
 	const char *null = options_find_local(base->options, "null");
+	const char *rival = NULL;
 	DialectTrial best = *base;
-	int			best_score = -1;
-	int			fitting = 0;
+	int			best_fit = -1;
 
-	for (int i = 0; i < lengthof(delimiters); i++)
+	for (int i = 0; DELIMITERS[i] != '\0' && best_fit < FITS_NAMES; i++)
 	{
+		char	   *delimiter = pnstrdup(&DELIMITERS[i], 1);
 		DialectTrial trial;
-		int			score = 0;
+		int			fit;
 
-		if (null != NULL && strstr(null, delimiters[i]) != NULL)
+		if ((null != NULL && strstr(null, delimiter) != NULL) ||
+			(best_fit >= 0 && !best.has_failed && !best.has_delimiter[i]))
 			continue;
-		trial = try_delimiter(base, delimiters[i]);
-		if (!trial.is_ragged && trial.width > 1)
-			score = TRIAL_LINES + trial.width;
-		else if (trial.width > 1 || trial.split_lines > trial.lines / 2)
-			score = trial.split_lines;
-		fitting += score > TRIAL_LINES;
-		if (score > best_score)
+		trial = try_delimiter(base, delimiter);
+		fit = judge_delimiter(&trial);
+		if (fit == FITS_ALL_LINES && best_fit == fit)
+			rival = delimiter;
+		if (fit > best_fit ||
+			(fit == FITS_MOST_LINES && best_fit == fit && trial.split_lines > best.split_lines))
 		{
 			best = trial;
-			best_score = score;
+			best_fit = fit;
 		}
 	}
-	if (fitting > 1)
-		ereport(NOTICE,
-				errmsg("assuming that the delimiter is \"%s\"",
-					   options_find_local(best.options, "delimiter")),
-				errhint("If that is wrong, set the option delimiter."));
+	if (rival != NULL && best_fit == FITS_ALL_LINES)
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("delimiter could be \"%s\" or \"%s\"",
+					   options_find_local(best.options, "delimiter"), rival),
+				errhint("Set the option delimiter."));
 	return best;
 }
 
 List *
-csv_dialect_detect(ObjectStore *store, const MatchedFile *source, List *options, List *declared)
+csv_dialect_detect(ObjectStore *store, const MatchedFile *source, List *options,
+				   const DeclaredFields *declared)
 {
 	const char *delimiter = options_find_local(options, "delimiter");
-	DialectTrial base = {store, source, list_copy(options), lake_arena_create(NULL, "lake trials")};
+	DialectTrial base = {
+		store, source, declared, list_copy(options), lake_arena_create(NULL, "lake trials")
+	};
 	DialectTrial best = delimiter != NULL ?
 		try_delimiter(&base, delimiter) : choose_delimiter(&base);
 	int			skipped = text_file_skipped_lines(best.options);
@@ -248,11 +383,9 @@ csv_dialect_detect(ObjectStore *store, const MatchedFile *source, List *options,
 	if (skipped != text_file_skipped_lines(options))
 		ereport(NOTICE,
 				errmsg_plural("skipping %d line above the header",
-							  "skipping %d lines above the header", skipped, skipped),
-				errhint("If that is wrong, set the option skip."));
+							  "skipping %d lines above the header", skipped, skipped));
 	if (options_find_local(options, "header") == NULL)
-		options_set_default(&best.options, "header",
-							detect_header(&best, declared) ? "true" : "false");
+		options_set_default(&best.options, "header", detect_header(&best) ? "true" : "false");
 	lake_arena_destroy(base.arena);
 	return best.options;
 }

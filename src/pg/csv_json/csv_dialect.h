@@ -8,13 +8,20 @@
 
 #include "io/file_pattern.h"
 
+/* The columns that a table already has */
+typedef struct DeclaredFields
+{
+	List	   *names;			/* as C strings */
+	int			stored;			/* how many of them no directory supplies */
+	bool		is_copy;		/* is the first line data unless it has names? */
+} DeclaredFields;
+
 /*
  * Returns a palloc'd copy of the options for text_file_open(), to which delimiter, header and, if
- * necessary, skip have been added unless they were given.  declared has the names of the table's
- * columns, if any, as C strings.  Sends a NOTICE for each uncertain choice.  Malformed lines are
- * left for the reader to report.
+ * necessary, skip have been added unless they were given.  Raises 22P04 if the file has two
+ * readings.  Malformed lines are left for the reader to report.
  */
 extern List *csv_dialect_detect(ObjectStore *store, const MatchedFile *source, List *options,
-								List *declared);
+								const DeclaredFields *declared);
 
 #endif							/* LAKE_CSV_DIALECT_H */

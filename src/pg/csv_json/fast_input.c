@@ -92,7 +92,7 @@ read_timestamp(const char **at, int32 typmod, Timestamp *timestamp)
 	return true;
 }
 
-/* Z, " UTC", or a sign and HH or HH:MM, as microseconds east of Greenwich */
+/* Z, " UTC", or a sign and HH, HHMM or HH:MM, as microseconds east of Greenwich */
 static bool
 read_offset(const char **at, int64 *offset)
 {
@@ -107,6 +107,11 @@ read_offset(const char **at, int64 *offset)
 	else if ((hour = read_field(at, sign, MAX_TZDISP_HOUR + 1)) < 0 ||
 			 (**at == ':' && (minute = read_field(at, ':', MINS_PER_HOUR)) < 0))
 		return false;
+	else if ((*at)[-3] == sign && **at >= '0' && **at <= '5' && isdigit((unsigned char) (*at)[1]))
+	{
+		minute = ((*at)[0] - '0') * 10 + (*at)[1] - '0';
+		*at += 2;
+	}
 	*offset = (sign == '-' ? -1 : 1) * (hour * USECS_PER_HOUR + minute * USECS_PER_MINUTE);
 	return true;
 }

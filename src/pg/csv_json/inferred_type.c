@@ -3,7 +3,8 @@
  *
  * Input functions are too lenient to decide this: they drop leading zeros,
  * spaces and time zones, round, and read dates according to DateStyle.  So
- * only plain numbers, and dates that begin with the year, are recognized.
+ * only plain numbers, and dates that begin with the year, are recognized.  Callers
+ * rewrite other spellings first.
  */
 #include "postgres.h"
 
@@ -193,20 +194,30 @@ find_null_marker(const char *text)
 	return NULL;
 }
 
-/* Does text begin with a date whose meaning depends on DateStyle? */
-static bool
-is_local_date(const char *text)
+bool
+inferred_type_is_special(const char *text)
 {
-	int			digits;
+	return find_null_marker(text) != NULL || strcmp(text, "NaN") == 0 ||
+		strcmp(text + (*text == '-'), "Infinity") == 0;
+}
 
-	for (int i = 0; i < 2; i++)
-	{
-		if ((digits = skip_digits(&text)) < 1 || digits > 2 || (*text != '/' && *text != '-'))
-			return false;
-		text++;
-	}
-	digits = skip_digits(&text);
-	return digits == 2 || digits == 4;
+/* Notes a number.  Returns true if the column has both 1.1 and 1.10, which a number would merge. */
+static bool
+is_respelled_code(TypeEvidence *evidence, const char *text, const NumberShape *shape)
+{
+	const char *fraction = text + shape->integer_digits + 1;
+	bool		is_padded = shape->scale > 1;
+	int			tenths = 0;
+	uint8		bit;
+
+	if (*text == '-' || shape->scale == 0 || shape->has_exponent || shape->integer_digits > 3 ||
+		*fraction == '0' || (is_padded && fraction[1 + strspn(fraction + 1, "0")] != '\0'))
+		return false;
+	for (const char *at = text; at <= fraction; at++)
+		tenths = *at == '.' ? tenths : tenths * 10 + *at - '0';
+	bit = 1 << tenths % BITS_PER_BYTE;
+	evidence->tenths[is_padded][tenths / BITS_PER_BYTE] |= bit;
+	return (evidence->tenths[!is_padded][tenths / BITS_PER_BYTE] & bit) != 0;
 }
 
 void
@@ -219,7 +230,6 @@ inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string)
 		evidence->null_marker = marker;
 	if (marker != NULL || (text[0] == '\0' && !is_json_string))
 		return;
-	evidence->has_non_dates = evidence->has_non_dates || !is_local_date(text);
 	if (is_json_string)
 		evidence->excluded |= (1 << AS_DATE) - 1;
 	if (is_json_string || !is_number(text, &shape))
@@ -236,6 +246,8 @@ inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string)
 		evidence->excluded |= ~(fits_bigint(text, &shape) << AS_BIGINT |
 								fits_double(text, &shape) << AS_DOUBLE |
 								!shape.has_exponent << AS_NUMERIC);
+		if (is_respelled_code(evidence, text, &shape))
+			evidence->excluded = ~0;
 		evidence->scale_varies |= evidence->has_values && shape.scale != evidence->scale;
 		evidence->scale = Max(evidence->scale, shape.scale);
 		evidence->integer_digits = Max(evidence->integer_digits, shape.integer_digits);

@@ -4,6 +4,9 @@
 #ifndef LAKE_INFERRED_TYPE_H
 #define LAKE_INFERRED_TYPE_H
 
+/* Codes such as 1.1 and 1.10 are looked for below this many tenths. */
+#define CODE_TENTHS 10000
+
 /* What is known about the values of a column.  Zero it to begin. */
 typedef struct TypeEvidence
 {
@@ -14,7 +17,9 @@ typedef struct TypeEvidence
 	bool		scale_varies;
 	const char *null_marker;	/* a value such as NA, which the other fields
 								 * do not cover, or NULL */
-	bool		has_non_dates;	/* is any value unlike 1/2/2024? */
+
+	/* A bit for each number that was seen as 1.1, and as 1.10 */
+	uint8		tenths[2][CODE_TENTHS / BITS_PER_BYTE];
 } TypeEvidence;
 
 /*
@@ -22,6 +27,9 @@ typedef struct TypeEvidence
  * other empty string is ignored, because it is read as null unless its column is text.
  */
 extern void inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string);
+
+/* Is text a null marker, NaN or an infinity, which can occur among numbers and dates? */
+extern bool inferred_type_is_special(const char *text);
 
 /* Returns the best type for the values, which is text if no other fits, and sets *typmod. */
 extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);

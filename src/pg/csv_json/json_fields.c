@@ -17,6 +17,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/spelling.h"
 
 /* The initial memory of a StringInfo and a lexer, for which three bytes of a line can suffice */
 #define BUFFER_BYTES 1536
@@ -169,6 +170,8 @@ typedef struct JsonColumn
 	bool		is_wanted;
 	bool		is_json;
 	bool		is_hstore;
+	bool		is_integer;
+	bool		has_string;		/* in matched_line? */
 	struct JsonColumn *element; /* of an array type */
 	JsonFields *attributes;		/* of a composite type */
 	uint64		matched_line;	/* the last one with a key for this column */
@@ -183,7 +186,7 @@ struct JsonFields
 	bool		rejects_unknown;
 	uint64		line;
 	int			expected;		/* the column after the last match */
-	bool		has_ignored;	/* has the record a key without a column? */
+	char		unused_key[NAMEDATALEN];
 	char	  **values;
 };
 
@@ -215,6 +218,7 @@ describe_type(JsonColumn *column, Oid type)
 	column->is_wanted = true;
 	column->is_json = type == JSONOID || type == JSONBOID;
 	column->is_hstore = is_hstore(type);
+	column->is_integer = type == INT2OID || type == INT4OID || type == INT8OID;
 	if (type_is_array(type))
 	{
 		column->element = palloc0(sizeof *column);
@@ -335,6 +339,16 @@ append_pair(void *arg, const JsonMember *member)
 		append_quoted(literal, json_member_text(member));
 }
 
+/* pandas writes the integers of a column that has a null as 3.0. */
+static char *
+integer_input(char *number)
+{
+	char		whole[SPELLING_WHOLE_SIZE];
+
+	return strpbrk(number, ".eE") != NULL && spelling_make_whole(number, whole) ?
+		pstrdup(whole) : number;
+}
+
 /*
  * Returns the text for a column's input function.  Those of arrays and
  * composite types do not accept JSON, so their values are rewritten as
@@ -362,7 +376,29 @@ column_input(const JsonColumn *column, const JsonMember *member)
 		visit_members((const char *) member->json.data, member->json.len, append_pair, literal);
 		return literal->data;
 	}
+	if (member->token == JSON_TOKEN_NUMBER && column->is_integer)
+		return integer_input(copy_text(member->json));
 	return column->is_json ? copy_text(member->json) : json_member_text(member);
+}
+
+/* Like find_column(), for the differences that the index does not know: other letters, and spaces. */
+static JsonColumn *
+find_similar_column(const JsonFields *fields, LakeBytes key)
+{
+	bool		is_unusual = key.len > 0 && (key.data[0] == ' ' || key.data[key.len - 1] == ' ');
+	char	   *name;
+
+	for (size_t i = 0; i < key.len; i++)
+		is_unusual |= IS_HIGHBIT_SET(key.data[i]);
+	if (!is_unusual)
+		return NULL;
+	name = copy_text(key);
+	for (JsonColumn *column = fields->columns; column < fields->columns + fields->count; column++)
+	{
+		if (column_names_are_similar((const char *) column->name.data, name))
+			return column;
+	}
+	return NULL;
 }
 
 /* Returns the column of a key, or NULL.  As in a CSV header, one key fills only one column. */
@@ -377,7 +413,9 @@ find_column(const JsonFields *fields, LakeBytes key)
 		key.len = pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1);
 		match = name_index_match(&fields->names, key, true);
 	}
-	return match.kind == NAME_MISSING ? NULL : &fields->columns[match.index];
+	if (match.kind != NAME_MISSING)
+		return &fields->columns[match.index];
+	return may_fold ? find_similar_column(fields, key) : NULL;
 }
 
 /*
@@ -401,7 +439,9 @@ assign_member(void *arg, const JsonMember *member)
 					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 					errmsg("key \"%s\" is not among the inferred columns", copy_text(key)),
 					errhint("Declare the columns of the table."));
-		fields->has_ignored = true;
+		if (fields->unused_key[0] == '\0' && member->token != JSON_TOKEN_NULL)
+			memcpy(fields->unused_key, key.data,
+				   pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1));
 		return;
 	}
 	if (column->matched_line == fields->line && column->is_wanted &&
@@ -410,13 +450,14 @@ assign_member(void *arg, const JsonMember *member)
 									  copy_text(key));
 	column->matched_line = fields->line;
 	column->matched_key = key;
+	column->has_string = member->token == JSON_TOKEN_STRING;
 	fields->expected = column - fields->columns + 1;
 	if (column->is_wanted)
 		fields->values[fields->expected - 1] =
 			member->token == JSON_TOKEN_NULL ? NULL : column_input(column, member);
 }
 
-JsonMatch
+void
 json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 {
 	if (*line != '{' &&
@@ -428,9 +469,23 @@ json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 	fields->values = values;
 	fields->expected = 0;
 	fields->line++;
-	fields->has_ignored = false;
 	json_record_visit(line, len, assign_member, fields);
-	if (fields->expected > 0)
-		return JSON_MATCH_SOME;
-	return fields->has_ignored ? JSON_MATCH_NONE : JSON_MATCH_NO_KEYS;
+}
+
+bool
+json_fields_is_string(const JsonFields *fields, int index)
+{
+	return fields->columns[index].has_string;
+}
+
+bool
+json_fields_was_supplied(const JsonFields *fields, int index)
+{
+	return fields->columns[index].matched_line > 0;
+}
+
+const char *
+json_fields_unused_key(const JsonFields *fields)
+{
+	return fields->unused_key;
 }

@@ -32,14 +32,6 @@ extern char *json_member_text(const JsonMember *member);
 
 typedef struct JsonFields JsonFields;
 
-/* How many keys have a column.  The maximum over several records describes them all. */
-typedef enum JsonMatch
-{
-	JSON_MATCH_NO_KEYS,
-	JSON_MATCH_NONE,
-	JSON_MATCH_SOME
-} JsonMatch;
-
 /*
  * Prepares to extract count columns.  The names are borrowed.  A column of type InvalidOid is
  * matched, but stays NULL.  A key that is not the name of a column goes to one with a similar name,
@@ -54,6 +46,15 @@ extern JsonFields *json_fields_create(int count, const char *const *names, const
  * function, or to NULL.  The conversions are those of json_populate_record(), including arrays and
  * composite types.  Otherwise like json_record_visit().
  */
-extern JsonMatch json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
+extern void json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
+
+/* Was the last value of a column a string? */
+extern bool json_fields_is_string(const JsonFields *fields, int index);
+
+/* Has any record had a key for a column? */
+extern bool json_fields_was_supplied(const JsonFields *fields, int index);
+
+/* Returns the first key that had a value but no column, cut to the length of a name, or "". */
+extern const char *json_fields_unused_key(const JsonFields *fields);
 
 #endif							/* LAKE_JSON_FIELDS_H */

@@ -13,6 +13,7 @@
 #include "pg/csv_json/text_format.h"
 #include "pg/csv_json/text_inference.h"
 #include "pg/csv_json/text_scan.h"
+#include "pg/csv_json/text_survey.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
@@ -33,10 +34,10 @@ add_column(StringInfo sql, const TextColumn *column, bool is_in_files)
 											 column->typmod, 0, name);
 
 	if (column->key[0] == '\0')
-	{
-		ereport(NOTICE, errmsg("skipping a column whose name is empty"));
-		return;
-	}
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_COLUMN_DEFINITION),
+				errmsg("a foreign table cannot have a column for an empty key"),
+				errhint("Declare the other columns, or use load_from."));
 	appendStringInfo(sql, ", ADD COLUMN %s %s",
 					 name, ddl_column_type(column->type, column->typmod));
 	if (strcmp(column->name, column->key) != 0)
@@ -82,35 +83,25 @@ add_directories(StringInfo sql, const TextTable *table, const TextLayout *layout
 	add_option(sql, table, "directory_columns", names->data);
 }
 
-/* Warns of a misspelled column once, when the table is created, rather than in every query. */
-static void
-check_declared_columns(const TextTable *table, const TextLayout *layout)
+/*
+ * Returns the options with the spelling of the declared columns.  Rejects a misspelled column, which
+ * a query of one JSON file could not tell from a rare key.
+ */
+static List *
+survey_declared(const TextTable *table, ObjectStore *store, FileList files, List *options)
 {
 	char	  **keys = palloc_array(char *, table->column_count);
-	char	  **fields = palloc_array(char *, layout->column_count);
 	Oid		   *types = palloc_array(Oid, table->column_count);
-	const char *missing = NULL;
-	int			matched = 0;
-	int		   *positions;
+	TextSurvey	survey = {store, files, table->is_json, options, 0, keys, types, true};
 
 	for (int i = 0; i < table->column_count; i++)
 	{
-		keys[i] = table->columns[i].key;
-		types[i] = table->columns[i].type;
+		if (table->columns[i].source == SOURCE_FILE_NAME)
+			continue;
+		keys[survey.count] = table->columns[i].key;
+		types[survey.count++] = table->columns[i].type;
 	}
-	for (int i = 0; i < layout->column_count; i++)
-		fields[i] = pstrdup(layout->columns[i].key);
-	positions = column_names_match_header(keys, types, table->column_count, fields,
-										  layout->column_count);
-	for (int i = 0; i < table->column_count; i++)
-	{
-		if (positions[i] >= 0)
-			matched++;
-		else if (missing == NULL && table->columns[i].source == SOURCE_CONTENTS)
-			missing = keys[i];
-	}
-	if (missing != NULL && matched < layout->column_count)
-		column_names_warn_unmatched(missing);
+	return text_survey(&survey);
 }
 
 char *
@@ -125,17 +116,14 @@ text_detect(const LakeTable *lake_table, ObjectStore *store, int sample_size, bo
 
 	for (int i = 0; i < files.count; i++)
 		files.files[i] = (MatchedFile) {dataset->tasks[i].path, dataset->tasks[i].size};
-	for (int i = 0; i < table->column_count; i++)
+	for (int i = 0; !adds_columns && i < table->column_count; i++)
 		declared = lappend(declared, table->columns[i].key);
 	layout = text_infer(store, files, adds_columns ? sample_size : 1, table->is_json,
 						table->options, declared);
-	add_option(sql, table, "header", options_find_local(layout->options, "header"));
-	add_option(sql, table, "delimiter", options_find_local(layout->options, "delimiter"));
-	add_option(sql, table, "skip", options_find_local(layout->options, "skip"));
-	if (adds_columns)
-		text_layout_advise(layout);
-	else if (layout->has_header)
-		check_declared_columns(table, layout);
+	if (!adds_columns)
+		layout->options = survey_declared(table, store, files, layout->options);
+	foreach_node(DefElem, option, layout->options)
+		add_option(sql, table, option->defname, strVal(option->arg));
 	for (int i = 0; adds_columns && i < layout->column_count; i++)
 		add_column(sql, &layout->columns[i], true);
 	add_directories(sql, table, layout, adds_columns);

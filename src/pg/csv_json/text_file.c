@@ -12,9 +12,11 @@
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 
+#include "base/text.h"
 #include "pg/config/option_value.h"
 #include "pg/csv_json/fast_line.h"
 #include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_spelling.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_copy.h"
 #include "pg/util/runtime_pg.h"
@@ -33,15 +35,36 @@ static List *
 copy_options(List *options)
 {
 	List	   *result = NIL;
+	const char *format = options_find_local(options, "format");
 
 	foreach_node(DefElem, option, options)
 	{
-		if (options_is_word("delimiter|quote|escape|null|encoding", option->defname))
+		if (options_is_word("delimiter|quote|escape|null", option->defname) ||
+			(strcmp(option->defname, "encoding") == 0 && text_file_utf16(options) == NULL))
 			result = lappend(result, option);
 	}
-	options_set_default(&result, "format", "csv");
+	options_set_default(&result, "format", strings_equal(format, "text") ? "text" : "csv");
 	options_set_default(&result, "encoding", "UTF8");
 	return result;
+}
+
+const char *
+text_file_utf16(List *options)
+{
+	const char *name = options_find_local(options, "encoding");
+
+	if (name == NULL || pg_strncasecmp(name, "UTF", 3) != 0)
+		return NULL;
+	name += strlen("UTF");
+	name += *name == '-' || *name == '_';
+	return strcmp(name, "16") == 0 ? "UTF-16" : pg_strcasecmp(name, "16LE") == 0 ? "UTF-16LE" :
+		pg_strcasecmp(name, "16BE") == 0 ? "UTF-16BE" : NULL;
+}
+
+bool
+text_file_keeps_unused_rows(List *options)
+{
+	return strings_equal(options_find_local(options, "null"), "");
 }
 
 void
@@ -49,6 +72,7 @@ text_file_check_options(List *options)
 {
 	ProcessCopyOptions(NULL, NULL, true, copy_options(options));
 	(void) text_file_skipped_lines(options);
+	(void) text_spelling_of(options);
 }
 
 int
@@ -68,11 +92,15 @@ FileStream *
 text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source, List *options)
 {
 	const char *name = options_find_local(options, "compression");
+	const char *utf16 = text_file_utf16(options);
+	FileStream *stream = file_stream_open(arena, store, source->location, source->size,
+										  name == NULL ? file_stream_codec(source->location) :
+										  strcmp(name, "none") == 0 ? CODEC_NONE :
+										  codec_from_property("compression", name, false));
 
-	return file_stream_open(arena, store, source->location, source->size,
-							name == NULL ? file_stream_codec(source->location) :
-							strcmp(name, "none") == 0 ? CODEC_NONE :
-							codec_from_property("compression", name, false));
+	if (utf16 != NULL)
+		file_stream_convert(stream, utf16);
+	return stream;
 }
 
 int
@@ -117,6 +145,8 @@ text_file_attach(TextFile *file, CopyFromState copy, bool is_json, List *options
 {
 	file->copy = copy;
 	file->is_json = is_json;
+	file->keeps_unused_rows = !compat_copy_is_csv(&copy->opts) ||
+		text_file_keeps_unused_rows(options);
 	foreach_node(DefElem, option, options)
 	{
 		if (strcmp(option->defname, "null_padding") == 0)
@@ -292,11 +322,39 @@ read_json(TextFile *file)
 	return is_found;
 }
 
+/* Does a line hold no row?  See text_file_keeps_unused_rows(). */
+static inline bool
+is_blank(const TextFile *file, bool follows_empty)
+{
+	const char *line = file->line;
+	char		delimiter = file->copy->opts.delim[0];
+
+	if (line[0] != '\0' && line[0] != ' ' && line[0] != delimiter)
+		return false;
+	if (file->field_count <= 1)
+		return strspn(line, " ") == file->line_len;
+	return !follows_empty && !file->keeps_unused_rows &&
+		strspn(line, (char[]) {delimiter, file->is_spaced ? ' ' : '\0', '\0'}) == file->line_len;
+}
+
+/* Removes the space after each delimiter. */
+static void
+remove_spaces(TextFile *file)
+{
+	for (int i = 1; i < file->field_count; i++)
+	{
+		char	   *field = file->fields[i];
+
+		if (field != NULL && field[0] == ' ')
+			file->fields[i] = strcmp(field + 1, file->copy->opts.null_print) == 0 ? NULL : field + 1;
+	}
+}
+
 bool
 text_file_next(TextFile *file, bool skips_blank)
 {
 	file->column = NULL;
-	do
+	for (bool follows_empty = false;; follows_empty = file->line_len == 0)
 	{
 		CHECK_FOR_INTERRUPTS();
 		current_file = file;
@@ -304,9 +362,31 @@ text_file_next(TextFile *file, bool skips_blank)
 			return false;
 		file->line = file->copy->line_buf.data;
 		file->line_len = file->copy->line_buf.len;
-	} while ((skips_blank && file->line_len == 0) ||
-			 (file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0));
+		if (!(skips_blank && is_blank(file, follows_empty)) &&
+			!(file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0))
+			break;
+	}
+	if (file->is_spaced)
+		remove_spaces(file);
 	return true;
+}
+
+bool
+text_file_next_header(TextFile *file)
+{
+	file->is_spaced = false;
+	if (!text_file_next(file, true))
+		return false;
+	file->is_spaced = file->field_count > 1;
+	for (int i = 1; i < file->field_count; i++)
+		file->is_spaced &= file->fields[i] != NULL && file->fields[i][0] == ' ';
+	return true;
+}
+
+uint64
+text_file_line(const TextFile *file)
+{
+	return file->copy->cur_lineno;
 }
 
 void
@@ -328,10 +408,12 @@ text_file_check_width(const TextFile *file, int width)
 }
 
 void
-text_file_hint_encoding(void)
+text_file_hint(void)
 {
 	if (geterrcode() == ERRCODE_CHARACTER_NOT_IN_REPERTOIRE)
-		errhint("Set the option encoding to that of the file, such as WIN1252 or LATIN1.");
+		errhint("Set the option encoding to that of the file, such as WIN1252, LATIN1 or UTF16.");
+	if (geterrcode() == ERRCODE_DATETIME_FIELD_OVERFLOW)
+		errhint("If the date is valid, set the option date_order to DMY, MDY or YMD.");
 }
 
 void
@@ -340,7 +422,7 @@ text_file_error_context(void *arg)
 	const TextFile *file = arg;
 	unsigned long long line = file->copy->cur_lineno;
 
-	text_file_hint_encoding();
+	text_file_hint();
 	if (file->column == NULL)
 		errcontext("line %llu", line);
 	else

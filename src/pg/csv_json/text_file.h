@@ -3,7 +3,8 @@
  *
  * Options are DefElems.  delimiter, quote, escape and null mean what they do for COPY, encoding
  * defaults to UTF8, and compression to what the file's name implies.  skip is a number of leading
- * lines to discard, and null_padding accepts short lines.  Others are ignored.
+ * lines to discard, and null_padding accepts short lines.  format can be "text" for COPY's format
+ * of that name.  Others are ignored.
  */
 #ifndef LAKE_TEXT_FILE_H
 #define LAKE_TEXT_FILE_H
@@ -28,6 +29,7 @@ typedef struct TextFile
 	const char *column;			/* for text_file_error_context() */
 	JsonStream	json;
 	bool		is_partial;		/* does the input end before the file does? */
+	bool		is_spaced;		/* does a space follow each delimiter? */
 	bool		is_inline;		/* may psql have added the line "\."? */
 
 	/* Read-only */
@@ -38,6 +40,7 @@ typedef struct TextFile
 	LakeArena  *arena;
 	FileStream *stream;
 	struct CopyFromStateData *copy;
+	bool		keeps_unused_rows;
 	bool		has_begun;
 	int			longest_line;
 } TextFile;
@@ -47,6 +50,9 @@ extern void text_file_check_options(List *options);
 
 /* Returns the value of the option skip, or 0. */
 extern int	text_file_skipped_lines(List *options);
+
+/* Returns iconv's name for the option encoding if that is a form of UTF-16, and otherwise NULL. */
+extern const char *text_file_utf16(List *options);
 
 /* Opens the bytes of a file, in arena. */
 extern FileStream *text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source,
@@ -64,16 +70,32 @@ extern void text_file_attach(TextFile *file, struct CopyFromStateData *copy, boo
 							 List *options);
 
 /*
- * Advances to the next record, or returns false at the end.  Raises 22P04 for malformed CSV, 22P02
- * for malformed text between JSON records, and 54000 for a record that needs too much memory.
+ * A spreadsheet saves an unused row as a line of only delimiters, which is also how COPY writes a
+ * row of nulls.  Such a line is a row only after an empty line, where our exports put it, or if the
+ * option null is explicitly empty.  This tells whether the options say the latter.
+ */
+extern bool text_file_keeps_unused_rows(List *options);
+
+/* Returns the number of the current line. */
+extern uint64 text_file_line(const TextFile *file);
+
+/* Like text_file_next(), for a header.  Sets is_spaced. */
+extern bool text_file_next_header(TextFile *file);
+
+/*
+ * Advances to the next record, or returns false at the end.  skips_blank omits empty lines, lines
+ * of spaces, and unused rows.
+ *
+ * Raises 22P04 for malformed CSV, 22P02 for malformed text between JSON records, and 54000 for a
+ * record that needs too much memory.
  */
 extern bool text_file_next(TextFile *file, bool skips_blank);
 
 /* Raises 22P04 unless the line has width fields, or null_padding makes up for the difference. */
 extern void text_file_check_width(const TextFile *file, int width);
 
-/* For error context callbacks: names the option encoding if the error is about an invalid byte. */
-extern void text_file_hint_encoding(void);
+/* For error context callbacks: names the option that may cure an invalid byte or date. */
+extern void text_file_hint(void);
 
 /* An error context callback that shows the line and column of a TextFile. */
 extern void text_file_error_context(void *file);

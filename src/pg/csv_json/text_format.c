@@ -21,6 +21,7 @@
 #include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_format.h"
 #include "pg/csv_json/text_scan.h"
+#include "pg/csv_json/text_spelling.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -62,7 +63,7 @@ text_format_validate(const TableFormat *format, List *options)
 
 		if (options_is_word("header|delimiter|quote|escape|null|skip|null_padding", name))
 			format_require(format, format == &csv_format, psprintf("option \"%s\"", name));
-		if (options_is_word("encoding|compression|directory_columns", name))
+		if (options_is_word("encoding|compression|directory_columns|" SPELLING_OPTIONS, name))
 			format_require(format, format_is_text(format), psprintf("option \"%s\"", name));
 	}
 	(void) text_format_takes_directory(options, "", false);

@@ -2,7 +2,8 @@
  * Inferring the layout and the columns of CSV and JSON files.
  *
  * The first file decides the delimiter and whether there is a header.  The types come from the
- * first lines of evenly spaced files.
+ * first lines of evenly spaced files.  If those show a decimal comma or an order of dates, they are
+ * read again with it.
  */
 #include "postgres.h"
 
@@ -14,7 +15,9 @@
 #include "pg/config/option_value.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/csv_dialect.h"
+#include "pg/csv_json/inferred_type.h"
 #include "pg/csv_json/json_fields.h"
+#include "pg/csv_json/spelling_evidence.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_inference.h"
 #include "pg/util/compat.h"
@@ -28,6 +31,7 @@
 typedef struct ColumnSample
 {
 	TypeEvidence evidence;
+	SpellingEvidence spelling;
 	JsonTokenType token;		/* JSON: the kind of its values */
 	bool		needs_jsonb;
 } ColumnSample;
@@ -37,6 +41,7 @@ typedef struct TextSample
 	LakeArena  *arena;
 	bool		is_json;
 	List	   *options;
+	EvidenceSource source;
 	int64		max_lines;		/* for each file */
 	int64		max_bytes;
 	bool		has_header;
@@ -58,6 +63,14 @@ add_column(TextSample *sample, const void *key, size_t len)
 }
 
 static void
+add_text(TextSample *sample, ColumnSample *column, const char *text)
+{
+	const char *plain = spelling_evidence_add(&column->spelling, &sample->source, text);
+
+	inferred_type_add(&column->evidence, plain, sample->is_json);
+}
+
+static void
 add_member(void *arg, const JsonMember *member)
 {
 	TextSample *sample = arg;
@@ -76,8 +89,15 @@ add_member(void *arg, const JsonMember *member)
 	column->needs_jsonb |= token == JSON_TOKEN_OBJECT_START || token == JSON_TOKEN_ARRAY_START ||
 		(column->evidence.has_values && token != column->token);
 	column->token = token;
-	if (!column->needs_jsonb)
-		inferred_type_add(&column->evidence, json_member_text(member), token == JSON_TOKEN_STRING);
+	if (column->needs_jsonb)
+		column->spelling.kinds[SPELLED_DATE].is_excluded = true;
+	else if (token != JSON_TOKEN_STRING)
+		inferred_type_add(&column->evidence, json_member_text(member), false);
+	else
+	{
+		column->spelling.kinds[SPELLED_NUMBER].is_excluded = true;
+		add_text(sample, column, json_member_text(member));
+	}
 }
 
 /* Returns the column of each field of a header, and adds those that are new. */
@@ -117,8 +137,7 @@ add_fields(TextSample *sample, const TextFile *file, const int *columns, int wid
 	for (int i = 0; i < Min(width, file->field_count); i++)
 	{
 		if (file->fields[i] != NULL)
-			inferred_type_add(&sample->columns[columns != NULL ? columns[i] : i].evidence,
-							  file->fields[i], false);
+			add_text(sample, &sample->columns[columns != NULL ? columns[i] : i], file->fields[i]);
 	}
 }
 
@@ -138,7 +157,8 @@ sample_lines(TextSample *sample, TextFile *file)
 	int			width = 0;
 
 	error_context_stack = &callback;
-	if (sample->has_header && text_file_next(file, true))
+	sample->source.file = file;
+	if (sample->has_header && text_file_next_header(file))
 	{
 		columns = add_header(sample, file);
 		width = file->field_count;
@@ -155,6 +175,19 @@ sample_lines(TextSample *sample, TextFile *file)
 	}
 	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
+}
+
+/* 2.50 looks plain, but is not a number in a file that has decimal commas. */
+static Oid
+choose_type(const ColumnSample *column, int32 *typmod)
+{
+	Oid			type = inferred_type_choose(&column->evidence, typmod);
+	SpelledKind kind;
+
+	if (!text_spelling_kind(type, &kind) || !column->spelling.kinds[kind].is_excluded)
+		return type;
+	*typmod = -1;
+	return TEXTOID;
 }
 
 static TextLayout *
@@ -176,9 +209,9 @@ make_layout(const TextSample *sample)
 		TextColumn *column = &layout->columns[i];
 
 		*column = (TextColumn) {names[i], sample->keys[i] != NULL ? sample->keys[i] : names[i],
-								JSONBOID, -1, sample->columns[i].evidence};
+								JSONBOID, -1};
 		if (!sample->columns[i].needs_jsonb)
-			column->type = inferred_type_choose(&sample->columns[i].evidence, &column->typmod);
+			column->type = choose_type(&sample->columns[i], &column->typmod);
 	}
 	return layout;
 }
@@ -194,9 +227,9 @@ has_header(List *options)
 	return false;
 }
 
-TextLayout *
-text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options,
-		   List *declared)
+static TextSample *
+sample_files(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options,
+			 List *declared)
 {
 	TextSample *sample = palloc0(sizeof *sample);
 	bool		reads_all = sample_size == TEXT_SAMPLE_ALL;
@@ -217,52 +250,73 @@ text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, Li
 		lake_context_push(&error_context, "sampling file", source->location);
 		if (!is_json && sample->count == 0)
 		{
-			sample->options = csv_dialect_detect(store, source, options, declared);
+			sample->options = csv_dialect_detect(store, source, options,
+												 &(DeclaredFields) {declared, list_length(declared)});
 			sample->has_header = has_header(sample->options);
 		}
+		sample->source = (EvidenceSource) {text_spelling_of(sample->options), CurrentMemoryContext,
+										   source->location};
 		caller = MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
 		sample_lines(sample, text_file_open(store, source, is_json, sample->options));
 		MemoryContextDelete(MemoryContextSwitchTo(caller));
 		lake_context_pop(&error_context);
 	}
-	return make_layout(sample);
+	return sample;
 }
 
+/* Returns the evidence of all columns. */
+static SpellingEvidence
+combine_spellings(const TextSample *sample, const TextLayout *layout)
+{
+	SpellingEvidence all = {0};
+
+	for (int i = 0; i < sample->count; i++)
+		spelling_evidence_merge(&all, &sample->columns[i].spelling, layout->columns[i].name);
+	return all;
+}
+
+/* As text, a column of numbers and NA would compare as strings.  As numbers, it would lose NA. */
 static void
-append_name(StringInfo list, const char *name)
+check_null_markers(const TextSample *sample, const TextLayout *layout)
 {
-	appendStringInfo(list, "%s%s", list->len > 0 ? ", " : "", quote_identifier(name));
+	for (int i = 0; i < sample->count; i++)
+	{
+		const TypeEvidence *evidence = &sample->columns[i].evidence;
+		Oid			type = inferred_type_of_values(evidence);
+
+		if (evidence->null_marker != NULL && type != TEXTOID)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+					errmsg("value \"%s\" of column \"%s\" could be text or a missing value",
+						   evidence->null_marker, layout->columns[i].name),
+					errdetail("The other values of the column have type %s.", format_type_be(type)),
+					errhint("Set the option null to '%s', or declare the columns.",
+							evidence->null_marker));
+	}
 }
 
-void
-text_layout_advise(const TextLayout *layout)
+TextLayout *
+text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, List *options,
+		   List *declared)
 {
-	StringInfo	marked = makeStringInfo();
-	StringInfo	dates = makeStringInfo();
-	const char *marker = NULL;
+	TextSample *sample = sample_files(store, files, sample_size, is_json, options, declared);
+	TextLayout *layout = make_layout(sample);
+	SpellingEvidence all = combine_spellings(sample, layout);
 
-	for (int i = 0; i < layout->column_count; i++)
+	if (declared != NIL)
+		return layout;
+
+	/* A date that decides the order may come after the sample. */
+	if (sample_size != TEXT_SAMPLE_ALL && spelling_evidence_is_lacking(&all))
+		return text_infer(store, files, TEXT_SAMPLE_ALL, is_json, sample->options, NIL);
+	spelling_evidence_check(&all);
+	layout->options = spelling_evidence_options(&all, sample->options);
+	if ((all.kinds[SPELLED_NUMBER].refuted & READING_POINT) != 0 ||
+		all.kinds[SPELLED_DATE].refuted != 0)
 	{
-		const TextColumn *column = &layout->columns[i];
-
-		if (column->type != TEXTOID || !column->evidence.has_values)
-			continue;
-		if (!column->evidence.has_non_dates)
-			append_name(dates, column->name);
-		else if (inferred_type_of_values(&column->evidence) != TEXTOID)
-		{
-			append_name(marked, column->name);
-			marker = column->evidence.null_marker;
-		}
+		sample = sample_files(store, files, sample_size, is_json, layout->options, NIL);
+		layout = make_layout(sample);
 	}
-	if (marker != NULL)
-		ereport(NOTICE,
-				errmsg("using type text because of values such as \"%s\" in: %s",
-					   marker, marked->data),
-				errhint("If that marks a missing value, set the option null to '%s'.", marker));
-	if (dates->len > 0)
-		ereport(NOTICE,
-				errmsg("using type text for dates that do not begin with the year in: %s",
-					   dates->data),
-				errhint("Set DateStyle to the order of their fields, and declare the columns."));
+	check_null_markers(sample, layout);
+	return layout;
 }

@@ -7,7 +7,6 @@
 #include "nodes/pg_list.h"
 
 #include "io/file_pattern.h"
-#include "pg/csv_json/inferred_type.h"
 
 typedef struct TextColumn
 {
@@ -15,7 +14,6 @@ typedef struct TextColumn
 	const char *key;			/* the JSON key, or for CSV the same as name */
 	Oid			type;			/* one that every table format can store */
 	int32		typmod;
-	TypeEvidence evidence;
 } TextColumn;
 
 typedef struct TextLayout
@@ -31,14 +29,13 @@ typedef struct TextLayout
 
 /*
  * Reads the first records of up to sample_size of the files, which come from
- * committed_files_list() and must not be empty.  See csv_dialect_detect() for
- * options and declared.  The result is palloc'd, and in the database encoding.
- * Raises an error, with the file and line as context, for malformed input.
+ * committed_files_list() and must not be empty.  declared has the names of the
+ * table's columns, as C strings.  If there are any, the types mean nothing.
+ *
+ * The result is palloc'd, and in the database encoding.  Raises an error, with the file and line
+ * as context, for input that is malformed or has two readings.
  */
 extern TextLayout *text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json,
 							  List *options, List *declared);
-
-/* Sends NOTICEs about the text columns that an option or a declaration would improve. */
-extern void text_layout_advise(const TextLayout *layout);
 
 #endif							/* LAKE_TEXT_INFERENCE_H */

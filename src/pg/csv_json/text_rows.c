@@ -6,7 +6,9 @@
 #include "mb/pg_wchar.h"
 #include "parser/parse_coerce.h"
 
+#include "base/text.h"
 #include "compute/hive_partition.h"
+#include "pg/config/option_value.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/inferred_type.h"
@@ -20,17 +22,25 @@ typedef struct RowColumn
 	Oid			type;			/* InvalidOid unless it is requested */
 	bool		is_inferred;
 	bool		is_empty_null;	/* has the type no value for ""? */
+	bool		is_spelled;		/* does kind apply? */
+	SpelledKind kind;
+	bool		is_integer;
 	bool		has_directory;
+	bool		had_directory;	/* in any file so far */
 	char	   *fallback;		/* the directory's value, or NULL */
 } RowColumn;
 
 TextRows *
-text_rows_create(TextFile *file, int count, char *const *keys)
+text_rows_create(TextFile *file, int count, char *const *keys, List *options)
 {
 	TextRows   *rows = palloc0(sizeof *rows);
+	const char *header = options_find_local(options, "header");
 
 	Assert(count <= MaxHeapAttributeNumber);
 	rows->file = file;
+	rows->spelling = text_spelling_of(options);
+	rows->is_header_exact = strings_equal(header, "match");
+	rows->has_header = rows->is_header_exact || strings_equal(header, "true");
 	rows->count = count;
 	rows->keys = keys;
 	rows->values = palloc_array(char *, count);
@@ -49,6 +59,9 @@ text_rows_request(TextRows *rows, int index, Oid type, bool is_inferred)
 	column->is_inferred = is_inferred;
 	column->is_empty_null = category == TYPCATEGORY_NUMERIC || category == TYPCATEGORY_DATETIME ||
 		category == TYPCATEGORY_BOOLEAN || column->type == UUIDOID;
+	column->is_spelled = text_spelling_kind(column->type, &column->kind);
+	column->is_integer = column->type == INT2OID || column->type == INT4OID ||
+		column->type == INT8OID;
 }
 
 /* ---- the start of a file ---- */
@@ -89,7 +102,7 @@ read_directories(TextRows *rows, const char *location)
 		{
 			if (positions[i] < 0)
 				continue;
-			rows->columns[i].has_directory = true;
+			rows->columns[i].has_directory = rows->columns[i].had_directory = true;
 			rows->columns[i].fallback = directory_input(&rows->columns[i], &value);
 		}
 	}
@@ -118,22 +131,21 @@ text_rows_begin(TextRows *rows, const char *location)
 	if (rows->file->is_json && rows->json == NULL)
 		rows->json = describe_json(rows);
 	rows->map.is_known = rows->file->is_json;
-	rows->json_match = JSON_MATCH_NO_KEYS;
+	rows->file->is_spaced = false;
 	MemoryContextReset(rows->file_context);
 	MemoryContextSwitchTo(rows->file_context);
 	read_directories(rows, location);
 	MemoryContextSwitchTo(caller);
 }
 
-bool
-text_rows_uses_directories(const TextRows *rows)
+int
+text_rows_count_stored(const TextRows *rows)
 {
+	int			count = 0;
+
 	for (int i = 0; i < rows->count; i++)
-	{
-		if (rows->columns[i].has_directory)
-			return true;
-	}
-	return false;
+		count += !rows->columns[i].has_directory;
+	return count;
 }
 
 bool
@@ -144,31 +156,29 @@ text_rows_overrides_directory(const TextRows *rows, int index)
 
 /* ---- matching fields ---- */
 
+/* Raises an error if the values of a field may be meant for a column that would stay null. */
 static void
-map_by_name(TextRows *rows)
+check_unmatched(const TextRows *rows, char *const *names, int width)
 {
-	int			width = rows->file->field_count;
-	char	  **names = column_names_of_header(rows->file->fields, width);
-	Oid		   *types = palloc0_array(Oid, rows->count);
+	bool	   *is_used = palloc0_array(bool, width);
 	const char *missing = NULL;
 	int			matched = 0;
-	int		   *positions;
 
-	/* With rejects_unknown, the error below makes the caller infer again. */
-	for (int i = 0; i < rows->count && !rows->rejects_unknown; i++)
-		types[i] = rows->columns[i].type;
-	positions = column_names_match_header(rows->keys, types, rows->count, names, width);
 	for (int i = 0; i < rows->count; i++)
 	{
-		rows->map.positions[i] = positions[i];
-		if (positions[i] >= 0)
+		const RowColumn *column = &rows->columns[i];
+
+		if (rows->map.positions[i] >= 0)
+		{
+			is_used[rows->map.positions[i]] = true;
 			matched++;
-		else if (missing == NULL && !rows->columns[i].has_directory)
+		}
+		else if (missing == NULL && !column->has_directory && OidIsValid(column->type))
 			missing = rows->keys[i];
 	}
 
 	/* The line is probably not a header, and all rows would be null. */
-	if (matched == 0 && missing != NULL)
+	if (matched == 0 && text_rows_count_stored(rows) > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("header has none of the columns of the table"),
@@ -177,20 +187,59 @@ map_by_name(TextRows *rows)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("header has a column that was not inferred"));
-	rows->unmatched = matched < width ? missing : NULL;
-	rows->map.width = width;
-	rows->map.is_known = true;
+
+	/* A last field without a name comes from a trailing delimiter. */
+	if (rows->file->fields[width - 1] == NULL)
+		width--;
+	for (int i = 0; missing != NULL && i < width; i++)
+	{
+		if (!is_used[i])
+			column_names_report_unmatched(missing, names[i]);
+	}
 }
 
-/* Returns the number of columns that no directory supplies. */
-static int
-count_stored(const TextRows *rows)
+/* Does what the server does for HEADER MATCH. */
+static void
+check_exact_header(const TextRows *rows)
 {
-	int			count = 0;
+	const TextFile *file = rows->file;
 
+	if (file->field_count != rows->count)
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("wrong number of fields in header line: got %d, expected %d",
+					   file->field_count, rows->count));
 	for (int i = 0; i < rows->count; i++)
-		count += !rows->columns[i].has_directory;
-	return count;
+	{
+		if (!strings_equal(file->fields[i], rows->keys[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+					errmsg("column name mismatch in header line field %d: got \"%s\", expected \"%s\"",
+						   i + 1, file->fields[i] != NULL ? file->fields[i] : "", rows->keys[i]));
+	}
+}
+
+static void
+map_by_name(TextRows *rows)
+{
+	int			width = rows->file->field_count;
+	char	  **names = column_names_of_header(rows->file->fields, width);
+	Oid		   *types = palloc0_array(Oid, rows->count);
+	int		   *positions;
+
+	if (rows->is_header_exact)
+		check_exact_header(rows);
+
+	/* With rejects_unknown, the error of check_unmatched() makes the caller infer again. */
+	for (int i = 0; i < rows->count && !rows->rejects_unknown; i++)
+		types[i] = rows->columns[i].type;
+	positions = column_names_match_header(rows->keys, types, rows->count, names, width);
+	for (int i = 0; i < rows->count; i++)
+		rows->map.positions[i] = positions[i];
+	check_unmatched(rows, names, width);
+	rows->map.width = width;
+	rows->map.is_spaced = rows->file->is_spaced;
+	rows->map.is_known = true;
 }
 
 /* Only the number of fields tells whether a file repeats the columns of its directories. */
@@ -201,6 +250,7 @@ map_by_position(TextRows *rows)
 	FieldMap   *map = &rows->map;
 
 	map->width = 0;
+	map->is_spaced = false;
 	for (int i = 0; i < rows->count; i++)
 		map->positions[i] = has_all || !rows->columns[i].has_directory ? map->width++ : -1;
 	map->is_known = true;
@@ -212,12 +262,12 @@ next_line(TextRows *rows)
 {
 	if (!rows->map.is_known && rows->has_header)
 	{
-		if (!text_file_next(rows->file, true))
+		if (!text_file_next_header(rows->file))
 			return false;
 		map_by_name(rows);
 	}
 	if (!text_file_next(rows->file,
-						(rows->map.is_known ? rows->map.width : count_stored(rows)) > 1))
+						(rows->map.is_known ? rows->map.width : text_rows_count_stored(rows)) > 1))
 		return false;
 	if (!rows->map.is_known)
 		map_by_position(rows);
@@ -225,30 +275,16 @@ next_line(TextRows *rows)
 	return true;
 }
 
-/*
- * Reads a JSON record.  A lack of matching keys is not an error, because keys can be rare, and a
- * parallel worker sees only a part of the file.
- */
 static bool
 next_record(TextRows *rows)
 {
 	TextFile   *file = rows->file;
-	JsonMatch	match;
 
 	if (!text_file_next(file, false))
-	{
-		if (rows->json_match == JSON_MATCH_NONE && count_stored(rows) > 0)
-			ereport(WARNING,
-					errmsg("JSON records have none of the columns of the table"),
-					errdetail("They are read as rows of nulls."),
-					errhint("Name the columns after the top-level keys."));
-		rows->json_match = JSON_MATCH_NO_KEYS;
 		return false;
-	}
 	for (int i = 0; i < rows->count; i++)
 		rows->values[i] = rows->columns[i].fallback;
-	match = json_fields_parse(rows->json, file->line, file->line_len, rows->values);
-	rows->json_match = Max(rows->json_match, match);
+	json_fields_parse(rows->json, file->line, file->line_len, rows->values);
 	return true;
 }
 
@@ -271,4 +307,86 @@ text_rows_next(TextRows *rows)
 		rows->values[i] = column->is_empty_null && text != NULL && text[0] == '\0' ? NULL : text;
 	}
 	return true;
+}
+
+/* ---- numbers and dates ---- */
+
+static inline bool
+is_spelled(const TextRows *rows, int index)
+{
+	const RowColumn *column = &rows->columns[index];
+	const char *text = rows->values[index];
+
+	return column->is_spelled && text != NULL && text != column->fallback &&
+		(rows->json == NULL || json_fields_is_string(rows->json, index));
+}
+
+bool
+text_rows_is_spelled(const TextRows *rows, int index)
+{
+	return is_spelled(rows, index);
+}
+
+/* Does text mean to the input function what it means in the file?  Nearly all values do. */
+static inline bool
+is_plain(const TextRows *rows, const RowColumn *column, const char *text)
+{
+	const TextSpelling *spelling = &rows->spelling;
+	int			points;
+
+	if (column->kind == SPELLED_DATE)
+		return column->is_inferred ?
+			fast_input_is_iso(text, column->type) : spelling_begins_with_year(text);
+	points = text_spelling_count_points(text);
+	return points == 0 || (points == 1 && !column->is_integer &&
+						   (spelling->assumes_point ||
+							(spelling->known.readings & READING_COMMA) == 0));
+}
+
+char *
+text_rows_input(TextRows *rows, int index)
+{
+	const RowColumn *column = &rows->columns[index];
+	char	   *text = rows->values[index];
+
+	if (text != NULL && text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
+		text[strspn(text, " ")] == '\0')
+		return NULL;
+	if (!is_spelled(rows, index) || is_plain(rows, column, text))
+		return text;
+	return text_spelling_apply(&rows->spelling, column->kind, column->is_integer, text);
+}
+
+/* ---- the keys of JSON records ---- */
+
+void
+text_rows_add_usage(const TextRows *rows, KeyUsage *usage)
+{
+	if (rows->json == NULL)
+		return;
+	for (int i = 0; i < rows->count; i++)
+		usage->is_supplied[i] |= rows->columns[i].had_directory ||
+			json_fields_was_supplied(rows->json, i);
+	if (usage->unused_key[0] == '\0')
+		strlcpy(usage->unused_key, json_fields_unused_key(rows->json), NAMEDATALEN);
+}
+
+int
+key_usage_find_missing(const KeyUsage *usage, int count)
+{
+	for (int i = 0; i < count && usage->unused_key[0] != '\0'; i++)
+	{
+		if (!usage->is_supplied[i])
+			return i;
+	}
+	return -1;
+}
+
+void
+key_usage_check(const KeyUsage *usage, int count, char *const *keys)
+{
+	int			missing = key_usage_find_missing(usage, count);
+
+	if (missing >= 0)
+		column_names_report_unmatched(keys[missing], usage->unused_key);
 }

@@ -11,10 +11,12 @@
 #include "base/text.h"
 #include "compute/hive_partition.h"
 #include "pg/config/option_value.h"
+#include "pg/csv_json/date_input.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/inferred_type.h"
 #include "pg/csv_json/text_rows.h"
 #include "pg/csv_json/text_scan.h"
+#include "pg/csv_json/text_survey.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/text_form.h"
 #include "pg/util/compat.h"
@@ -56,6 +58,7 @@ typedef struct TextScan
 	LakeSchema	schema;			/* of the batches */
 	InputColumn *columns;		/* one for each of its fields */
 	TextRows   *text;			/* NULL before the first batch */
+	ObjectStore *store;
 	int64		row_count;
 } TextScan;
 
@@ -107,6 +110,31 @@ add_column(TextScan *scan, int index)
 										 declared->name);
 }
 
+/*
+ * Searches the current file for its spelling.  The options lack it if no value showed it when the
+ * table was created.
+ */
+static List *
+survey_file(void *arg)
+{
+	const TextScan *scan = arg;
+	const TextTable *table = scan->table;
+	MatchedFile source = scan->merger->source;
+	TextSurvey	survey = {
+		scan->store, {1, &source}, table->is_json, table->options, scan->text->count,
+		scan->text->keys
+	};
+	Oid		   *types = palloc_array(Oid, table->column_count);
+
+	survey.types = types;
+	for (int i = 0; i < table->column_count; i++)
+	{
+		if (is_in_records(table, &table->columns[i]))
+			*types++ = table->columns[i].type;
+	}
+	return text_survey(&survey);
+}
+
 static void
 begin_file(TextScan *scan)
 {
@@ -123,12 +151,15 @@ begin_file(TextScan *scan)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("format \"csv\" requires option \"header\""));
-	scan->text = text_rows_create(scan->file, count, keys);
-	scan->text->has_header = table->has_header;
+	scan->text = text_rows_create(scan->file, count, keys, table->options);
+	scan->text->spelling.survey = survey_file;
+	scan->text->spelling.survey_arg = scan;
 	for (int i = 0; i < scan->schema.field_count; i++)
 	{
 		const DeclaredColumn *column = scan->columns[i].declared;
 
+		if (scan->columns[i].writer != NULL)
+			date_input_install(&scan->columns[i].input, column->type, &scan->text->spelling.known);
 		if (column->source == SOURCE_CONTENTS)
 			text_rows_request(scan->text, scan->columns[i].position, column->type,
 							  column->is_inferred);
@@ -199,7 +230,6 @@ append_row(TextScan *scan, RowBuffer *rows)
 {
 	TextFile   *file = scan->file;
 	VectorBuilder *out = row_buffer_columns(rows);
-	char	  **values = scan->text->values;
 
 	for (int i = 0; i < scan->schema.field_count; i++)
 	{
@@ -207,7 +237,7 @@ append_row(TextScan *scan, RowBuffer *rows)
 
 		file->column = column->declared->name;
 		if (column->declared->source == SOURCE_CONTENTS)
-			append_value(column, values[column->position], &out[i]);
+			append_value(column, text_rows_input(scan->text, column->position), &out[i]);
 		else
 			append_constant(scan, column, scan->schema.fields[i].type, &out[i]);
 	}
@@ -278,6 +308,7 @@ scan_create(const TextMerger *merger, ObjectStore *store)
 	scan->base.next = next_part;
 	scan->table = table;
 	scan->merger = merger;
+	scan->store = store;
 	scan->context = CurrentMemoryContext;
 	scan->value_context = budgeted_context_create();
 	scan->file = text_file_open(store, &merger->source, table->is_json, table->options);

@@ -787,7 +787,13 @@ import_layout(Oid relid)
 		record_layout(&relid);
 	else if ((is_csv && options_find(options, "delimiter") == NULL) ||
 			 (has_text_format(options) && options_find(options, "directory_columns") == NULL))
-		(void) lake_try(record_layout, &relid);
+	{
+		ErrorData  *error = lake_try(record_layout, &relid);
+
+		/* The files are readable, and show that a column is misspelled. */
+		if (error != NULL && error->sqlerrcode == ERRCODE_UNDEFINED_COLUMN)
+			ReThrowError(error);
+	}
 }
 
 void

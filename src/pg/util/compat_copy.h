@@ -5,6 +5,9 @@
 #define LAKE_COMPAT_COPY_H
 
 #include "commands/copyfrom_internal.h"
+#if PG_VERSION_NUM >= 160000
+#include "nodes/miscnodes.h"
+#endif
 
 #include "pg/util/compat.h"
 
@@ -33,6 +36,13 @@
 #define compat_copy_set_binary(options) ((options)->binary = true)
 #define compat_copy_has_long_header(options) false
 #define compat_copy_sets_null(options) false
+#endif
+
+/* Has an input function reported a soft error, so that its result is meaningless? */
+#if PG_VERSION_NUM >= 160000
+#define compat_input_has_failed(fcinfo) SOFT_ERROR_OCCURRED((fcinfo)->context)
+#else
+#define compat_input_has_failed(fcinfo) false
 #endif
 
 /* Calls the input function of a column for cur_attval.  Returns false if ON_ERROR applies. */

@@ -10,6 +10,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/config/option.h"
+#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_format.h"
 #include "pg/ddl/table/ddl_bind.h"
 #include "pg/pending/open_relation.h"
@@ -105,13 +106,40 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 			after->key.column_name = name_to_lake(before->key.attribute);
 	}
 	bind_column(&scope, after);
+}
 
-	/* A misspelled column of a new table would otherwise be null silently. */
-	if (change->before.options == NIL && after->is_stored && after->field == NULL &&
-		binding_is_unsampled(&scope, &after->key))
-		ereport(WARNING,
-				errmsg("column \"%s\" does not exist in the sampled files", after->key.attribute),
-				errhint("If only some files have the column, increase the table option sample_files."));
+/* Returns a field of the files, not of their directories, that has no column, or NULL. */
+static const LakeField *
+find_unused_field(const TableChange *change)
+{
+	const LakeSchema *schema = change->after.scope.read;
+
+	for (const LakeField *field = schema->fields; field < schema->fields + schema->field_count; field++)
+	{
+		bool		is_used = field->is_untyped;
+
+		for (int i = 0; i < change->column_count; i++)
+			is_used |= change->after.columns[i].field == field;
+		if (!is_used)
+			return field;
+	}
+	return NULL;
+}
+
+/* A misspelled column of a new table on Parquet files would otherwise be null silently. */
+static void
+check_unsampled_columns(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *column = &change->after.columns[i];
+		const LakeField *unused;
+
+		if (column->is_stored && column->field == NULL &&
+			binding_is_unsampled(&change->after.scope, &column->key) &&
+			(unused = find_unused_field(change)) != NULL)
+			column_names_report_unmatched(column->key.attribute, name_from_lake(unused->name));
+	}
 }
 
 void
@@ -150,6 +178,8 @@ ddl_bind(TableChange *change)
 		if (new->is_stored)
 			rebind_column(change, old, new);
 	}
+	if (before->options == NIL)
+		check_unsampled_columns(change);
 }
 
 void

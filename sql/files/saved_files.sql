@@ -1,0 +1,127 @@
+-- Files as spreadsheets and people save them give the rows of a clean file, or an error.
+\set name saved_files
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/text_files.psql
+\set warehouse :here '/warehouse'
+\! mkdir -m 777 "$HERE/warehouse"
+ALTER SERVER saved_files OPTIONS (warehouse :'warehouse', catalog_name 'saved_files');
+SET lakefdw.default_server = saved_files;
+SET client_min_messages = warning;
+SET min_parallel_table_scan_size = 0;
+SET max_parallel_workers_per_gather = 0;
+
+-- Runs commands that create t, and returns its rows, or the error.  Nothing is kept.
+CREATE FUNCTION outcome(commands text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE result text; context text; hint text;
+BEGIN
+  EXECUTE commands;
+  SET LOCAL datestyle = iso;
+  EXECUTE $q$SELECT CASE WHEN count(*) > 9 THEN count(*) || ' rows'
+    ELSE string_agg(t::text, ' ' ORDER BY t::text COLLATE "C") END FROM t$q$ INTO result;
+  RAISE '%', result;
+EXCEPTION WHEN OTHERS THEN
+  GET STACKED DIAGNOSTICS context = PG_EXCEPTION_CONTEXT, hint = PG_EXCEPTION_HINT;
+  RETURN concat_ws('; ', nullif(SQLSTATE, 'P0001'), SQLERRM,
+    substring(context, '(?n)^(?:COPY t, )?(line \d+(?:, column \w+)?)'), substring(hint, 'option \w+'));
+END $$;
+
+-- Writes a file, and returns the distinct outcomes of all ways to read it.
+CREATE FUNCTION ways(contents text, columns text, options text = '', name text = 'a.csv', filter text = 'cat')
+RETURNS text LANGUAGE sql AS $$
+  CALL put(name, contents, filter);
+  SELECT string_agg(DISTINCT outcome(format(command, here(name), substring(name, 'csv|json'), columns, options,
+                                            regexp_replace(options, '(, \w+) ', '\1 = ', 'g'))), ' | ')
+  FROM unnest(ARRAY[
+    'CREATE FOREIGN TABLE t () SERVER saved_files OPTIONS (location %1$L, format %2$L %4$s)',
+    'CREATE FOREIGN TABLE t (%3$s) SERVER saved_files OPTIONS (location %1$L, format %2$L %4$s)',
+    'CREATE TABLE t () USING iceberg WITH (load_from = %1$L %5$s)',
+    'CREATE TABLE t (%3$s); COPY t FROM ''file://%1$s'' (format %2$L %4$s)',
+    'SET LOCAL datestyle = dmy; CREATE TABLE t (%3$s) USING iceberg; COPY t FROM ''file://%1$s'' (format %2$L %4$s)']) command
+$$;
+
+-- One table in many layouts
+SELECT ways(contents, 'id int, item text, price numeric(8,2), sold date'), count(*) FROM unnest(ARRAY[
+  E'id,item,price,sold\n1200,rug,1219.50,2024-03-04\n3,lamp,-7.75,2024-12-25\n',
+  E'id;item;price;sold\r\n1.200;rug;1.219,50;04.03.2024\r\n3;lamp;-7,75;25.12.2024\r\n;;;\r\n;;;\r\n',
+  E'id\titem\tprice\tsold\n1 200\trug\t1\u00A0219,50\t4 Mar 2024\n   \n3\tlamp\t\u22127,75\t25-Dec-24\n\n',
+  E'ID,Item,PRICE,Sold\n"1,200",rug,"1,219.50",3/4/2024\n,,,\n3,lamp,-7.75,12/25/2024\n',
+  E'id, item, price, sold\n1200, rug, 1219.50, 2024/3/4\n3, lamp,   -7.75 , 2024.12.25\n',
+  E'Sales,,,\nRegion:,North,,\n,,,\nid ,item ,price ,sold \n1200,rug,1219.50,"March 4th, 2024"\n3,lamp,-7.75,Dec 25 2024',
+  E'sep=|\nid|item|price|sold\n1''200|rug|1''219.50|2024-3-4\n3|lamp|-7.75|2024-12-25\n']) contents GROUP BY 1;
+SELECT ways(E'at\n12/25/2024 9:05 PM\n3/4/2024 12:00:01 AM\n', 'at timestamp');
+SELECT ways('{"d": "04.03.2024", "n": 1.500} {"d": "25.12.2024"}', 'd date, n numeric(5,3)', name => 'a.json');
+SELECT peek('a.json', '{"i": 3.0, "a": [1.2e1], "s": "1.200,5", "f": 1.200}', 'i int, a int[], s numeric, f numeric');
+SELECT peek('a.json', '{"i": 3.5}', 'i int');
+
+-- Two readings are an error, and its hint leads to the rows.
+SELECT ways(contents, columns), ways(contents, columns, ', ' || option) FROM (VALUES
+  (E'k;n\na;1.200\n', 'k text, n numeric(6,0)', $$decimal_separator ','$$),
+  (E'k,n\na,"1,200"\n', 'k text, n int', $$thousands_separator ','$$),
+  (E'k,d\na,04/03/2024\n', 'k text, d date', $$date_order 'dmy'$$),
+  (E'k,d\na,24/03/04\n', 'k text, d date', $$date_order 'YMD'$$),
+  (E'k,v\na,b\n', 'c text, d text', $$header 'false'$$),
+  (E'a;b,c\n1;2,3\n', 'a int, "b,c" numeric', $$delimiter ';'$$),
+  (E'k,n\na,1\nb,NA\n', 'k text, n int', $$null 'NA'$$)) v (contents, columns, option);
+SELECT ways(E'k,n\na,1.200\n', 'k text, n numeric');
+SELECT peek('a.csv', E'k,n\na,1.000\n', 'k text, n int');
+SELECT peek('a.csv', NULL, '', o) FROM unnest(ARRAY[$$date_order 'x'$$, $$decimal_separator ';'$$,
+  $$thousands_separator '1'$$, $$decimal_separator ',', thousands_separator ','$$]) o;
+
+-- A late value can decide, but not contradict.
+SELECT ways(E'k,d\n' || repeat(E'a,04/03/2024\n', 1100) || E'b,25/03/2024\n', 'k text, d date');
+SELECT ways(E'k,d\na,25/03/2024\nb,03/25/2024\n', 'k text, d date');
+SELECT ways(E'k;n\na;1,5\nb;2.5\n', 'k text, n numeric');
+SELECT ways(E'k,n\n' || repeat(E'a,1.200\n', 1100) || E'b,"1,5"\n', 'k text, n numeric');
+
+-- What is detected is stored.  A table without the options lets each file decide.
+CALL put('stored.csv', E'n;d\n1.200;04.03.2024\n0,5;25.12.2024\n');
+CALL map('stored', 'stored.csv');
+SELECT ftoptions[3:] FROM pg_foreign_table WHERE ftrelid = 'stored'::regclass;
+ALTER FOREIGN TABLE stored OPTIONS (DROP decimal_separator, DROP date_order);
+TABLE stored;
+
+-- Nested dates do not depend on DateStyle either.
+SELECT peek('a.csv', E'd\n{04/03/2024}\n', 'd date[]', $$header 'true'$$ || o) FROM unnest(ARRAY['', $$, date_order 'DMY'$$]) o;
+
+-- Codes stay text.
+SELECT peek('a.csv', E'n,section,host,version\n1,1.1,192.168.100.200,1.2.10\n2,1.10,192.168.100.201,1.2.11\n');
+
+-- Names and encodings
+SELECT ways(E'n, GRÖSSE ,Größe\n1,2,3\n', '"n" int, "grösse" int, "GRÖßE" int');
+SELECT peek('a.json', '{"ÉTÉ ": 1}', '"été" int');
+SELECT ways(E'n\ts\r\n1\té\r\n', 'n int, s text', option, filter => 'iconv -f UTF-8 -t ' || encoding)
+FROM (VALUES ($$, encoding 'UTF16'$$, 'UTF-16'), ($$, encoding 'utf-16be'$$, 'UTF-16BE')) v (option, encoding);
+SELECT ways(E'n\n1\n', 'n int', $$, encoding 'UTF16'$$, filter => 'iconv -t UTF-16 | head -c -1');
+CALL put('r1.csv', E'n\n1\n');
+SELECT ways(E'n\n2\n', 'n int', name => 'r[1].csv');
+
+-- No field is dropped while a column stays null.
+SELECT ways(E'id,userId\n1,2\n', 'id int, user_id int');
+SELECT ways('{"id": 1} {"id": 2, "userId": 3}', 'id int, user_id int', name => 'a.json');
+SELECT ways('{"id": 1, "x": 2} {"user_id": 3}', 'id int, user_id int', name => 'a.json');
+\set url 'file://' :here '/a.parquet'
+COPY (SELECT 1 AS id, 2 AS "userId") TO :'url';
+SELECT outcome(format(command, columns, :'url'))
+FROM unnest(ARRAY['id int, user_id int', 'id int, userid int, more int']) columns,
+  unnest(ARRAY['CREATE TABLE t (%s); COPY t FROM %L',
+    $$CREATE FOREIGN TABLE t (%s) SERVER saved_files OPTIONS (location %L, format 'parquet')$$]) command;
+
+-- Workers share the spelling, and what they have seen of the keys.
+SET max_parallel_workers_per_gather = 1;
+CALL put('p.csv', E'k; n\n' || repeat(E'a; 1.200\n; \n', 200) || 'b; 0,5');
+CALL put('p.json', repeat(E'{"k": "a", "x": 1}\n', 200) || '{"n": 1}');
+SELECT outcome(format($$CREATE TABLE l (k text, %s numeric(8,1)) USING iceberg; COPY l FROM %L;
+  CREATE VIEW t AS SELECT count(*), min(k), sum(%1$s) FROM l$$, name, 'file://' || here(path)))
+FROM (VALUES ('n', 'p.csv'), ('n', 'p.json'), ('m', 'p.json')) v (name, path);
+
+-- Exports load back, with their rows of nulls, whatever DateStyle is.
+CREATE TABLE source AS SELECT (ARRAY[' a', NULL, NULL])[i % 3 + 1] AS s, (ARRAY[1.200, NULL, NULL])[i % 3 + 1] AS n,
+  (ARRAY[date '2024-03-04', NULL, NULL])[i % 3 + 1] AS d FROM generate_series(1, 300) i;
+SELECT outcome(format($$SET LOCAL datestyle = 'SQL, DMY'; COPY source TO %1$L (format csv %2$s %3$s); RESET datestyle;
+  CREATE TABLE l (s text, n numeric(6,3), d date) USING iceberg; COPY l FROM %1$L (format csv %2$s);
+  CREATE VIEW t AS SELECT count(*), (SELECT count(*) FROM (TABLE source EXCEPT ALL TABLE l) x) AS lost FROM l$$,
+  'file://' || here('export' || n), options, split))
+FROM (VALUES (1, '', ''), (2, ', header', $$, file_size_bytes '1kB'$$), (3, $$, null ''$$, '')) v (n, options, split);
+
+DROP SCHEMA saved_files CASCADE;
+DROP SERVER saved_files;

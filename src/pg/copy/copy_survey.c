@@ -1,0 +1,63 @@
+/*
+ * Completing the options of a COPY FROM from its CSV, text or JSON files.
+ */
+#include "postgres.h"
+
+#include "commands/copyfrom_internal.h"
+#include "mb/pg_wchar.h"
+
+#include "pg/config/option_value.h"
+#include "pg/copy/copy_survey.h"
+#include "pg/csv_json/csv_dialect.h"
+#include "pg/csv_json/text_rows.h"
+#include "pg/csv_json/text_survey.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+static List *
+detect_dialect(const TextSurvey *survey)
+{
+	const MatchedFile *first = &survey->files.files[0];
+	TextRows   *rows = text_rows_create(&(TextFile) {0}, survey->count, survey->keys, NIL);
+	DeclaredFields declared = {.is_copy = true};
+	LakeErrorContext error_context;
+	List	   *options;
+
+	text_rows_begin(rows, first->location);
+	declared.stored = text_rows_count_stored(rows);
+	for (int i = 0; i < survey->count; i++)
+		declared.names = lappend(declared.names, survey->keys[i]);
+	lake_context_push(&error_context, "sampling file", first->location);
+	options = csv_dialect_detect(survey->store, first, survey->options, &declared);
+	lake_context_pop(&error_context);
+	return options;
+}
+
+List *
+copy_survey(const CopyInput *input, CopyFromState parser, char *const *keys, List *options)
+{
+	const CopyTarget *target = input->target;
+	Oid		   *types = palloc_array(Oid, list_length(parser->attnumlist));
+	TextSurvey	survey = {
+		input->store, input->files, target->format == COPY_FILE_JSON, list_copy(options), 0, keys,
+		types
+	};
+	List	   *result = NIL;
+
+	foreach_int(attnum, parser->attnumlist)
+		types[survey.count++] = TupleDescAttr(parser->rel->rd_att, attnum - 1)->atttypid;
+	options_set_default(&survey.options, "encoding", pg_encoding_to_char(parser->file_encoding));
+	if (target->has_compression)
+		options_set_default(&survey.options, "compression", target->codec == CODEC_NONE ? "none" :
+							target->codec == CODEC_GZIP ? "gzip" : "zstd");
+	if (target->format == COPY_FILE_CSV && target->location != NULL && input->files.count > 0)
+		survey.options = detect_dialect(&survey);
+
+	/* The server's parser would reject that option. */
+	foreach_node(DefElem, option, text_survey(&survey))
+	{
+		if (strcmp(option->defname, "compression") != 0)
+			result = lappend(result, option);
+	}
+	return result;
+}

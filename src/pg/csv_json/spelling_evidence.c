@@ -1,0 +1,174 @@
+/*
+ * Learning from the values of files how they spell numbers and dates.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_type.h"
+#include "port/pg_bitutils.h"
+
+#include "pg/csv_json/fast_input.h"
+#include "pg/csv_json/inferred_type.h"
+#include "pg/csv_json/spelling_evidence.h"
+#include "pg/util/runtime_pg.h"
+
+static Witness *
+make_witness(const EvidenceSource *source, const char *text)
+{
+	Witness    *witness = MemoryContextAlloc(source->context, sizeof *witness);
+
+	*witness = (Witness) {MemoryContextStrdup(source->context, text), source->location,
+						  text_file_line(source->file)};
+	return witness;
+}
+
+/* Is text already plain, and unable to change the evidence? */
+static inline bool
+is_uninformative(const KindEvidence *evidence, const Spelling *known, SpelledKind kind,
+				 const char *text)
+{
+	int			points;
+
+	if (kind == SPELLED_DATE)
+		return fast_input_is_iso(text, DATEOID) || fast_input_is_iso(text, TIMESTAMPOID) ||
+			fast_input_is_iso(text, TIMESTAMPTZOID);
+	points = text_spelling_count_points(text);
+	return points == 0 ||
+		(points == 1 && (known->readings & ~evidence->refuted & READING_COMMA) == 0);
+}
+
+/* Without a declaration, 192.168.100.200 is an address, and 1.2.10 a version. */
+static bool
+is_code(const Spelling *known, SpelledKind kind, const char *text, const SpelledValue *value)
+{
+	if (kind == SPELLED_NUMBER)
+		return text_spelling_count_points(text) == 3 && known->thousands == NULL;
+	return value->has_short_year && (known->readings & READINGS_OF_DATES) == READINGS_OF_DATES &&
+		value->readings != READINGS_OF_DATES && strchr(text, '/') == NULL;
+}
+
+/* Notes which readings a value refutes. */
+static void
+weigh(KindEvidence *evidence, const EvidenceSource *source, SpelledKind kind, const char *text,
+	  const SpelledValue *value)
+{
+	unsigned	possible = source->spelling.known.readings & spelling_readings_of(kind) &
+		~evidence->refuted;
+
+	if ((possible & value->readings) == 0)
+	{
+		if (evidence->contrary == NULL)
+			evidence->contrary = make_witness(source, text);
+	}
+	else if ((possible & ~value->readings) != 0)
+	{
+		evidence->refuted |= possible & ~value->readings;
+		evidence->decisive = make_witness(source, text);
+	}
+	if (value->is_ambiguous && evidence->ambiguous == NULL &&
+		!(kind == SPELLED_NUMBER && text_spelling_assumes(&source->spelling, text)))
+		evidence->ambiguous = make_witness(source, text);
+}
+
+const char *
+spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source, const char *text)
+{
+	const Spelling *known = &source->spelling.known;
+	const char *plain = text;
+
+	if (text[strspn(text, " ")] == '\0')
+		return "";
+	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
+	{
+		KindEvidence *own = &evidence->kinds[kind];
+		SpelledValue value;
+
+		if (own->is_excluded || is_uninformative(own, known, kind, text))
+			continue;
+		text_spelling_read(known, kind, text, &value);
+		if (value.plain[0] != '\0' && (evidence->is_declared || !is_code(known, kind, text, &value)))
+		{
+			weigh(own, source, kind, text, &value);
+			plain = pstrdup(value.plain);
+		}
+		else if (!evidence->is_declared && !inferred_type_is_special(text))
+			own->is_excluded = true;
+	}
+	return plain;
+}
+
+static Witness *
+first_witness(Witness *earlier, Witness *later, const char *column)
+{
+	if (earlier == NULL && later != NULL)
+		later->column = column;
+	return earlier != NULL ? earlier : later;
+}
+
+void
+spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence, const char *column)
+{
+	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
+	{
+		const KindEvidence *own = &evidence->kinds[kind];
+		KindEvidence *total = &all->kinds[kind];
+
+		if (own->is_excluded)
+			continue;
+		if ((total->refuted | own->refuted) == spelling_readings_of(kind))
+			total->contrary = first_witness(total->contrary, own->decisive, column);
+		else
+			total->refuted |= own->refuted;
+		total->contrary = first_witness(total->contrary, own->contrary, column);
+		total->ambiguous = first_witness(total->ambiguous, own->ambiguous, column);
+	}
+}
+
+static bool
+is_undecided(const SpellingEvidence *all, SpelledKind kind)
+{
+	return all->kinds[kind].ambiguous != NULL &&
+		pg_popcount32(spelling_readings_of(kind) & ~all->kinds[kind].refuted) > 1;
+}
+
+bool
+spelling_evidence_is_lacking(const SpellingEvidence *all)
+{
+	return is_undecided(all, SPELLED_NUMBER) || is_undecided(all, SPELLED_DATE);
+}
+
+/* An error context callback */
+static void
+describe_witness(void *arg)
+{
+	const Witness *witness = arg;
+
+	errcontext("line %llu, column %s", (unsigned long long) witness->line, witness->column);
+	errcontext("sampling file \"%s\"", name_from_lake(witness->location));
+}
+
+void
+spelling_evidence_check(const SpellingEvidence *all)
+{
+	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
+	{
+		const KindEvidence *total = &all->kinds[kind];
+		Witness    *witness = total->contrary != NULL ? total->contrary : total->ambiguous;
+		ErrorContextCallback callback = {error_context_stack, describe_witness, witness};
+
+		if (total->contrary == NULL && !is_undecided(all, kind))
+			continue;
+		error_context_stack = &callback;
+		if (total->contrary != NULL)
+			text_spelling_report_contrary(kind, witness->text);
+		text_spelling_report_ambiguous(kind, witness->text);
+	}
+}
+
+List *
+spelling_evidence_options(const SpellingEvidence *all, List *options)
+{
+	options = list_copy(options);
+	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
+		text_spelling_record(&options, kind, ~all->kinds[kind].refuted);
+	return options;
+}

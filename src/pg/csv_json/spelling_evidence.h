@@ -1,0 +1,64 @@
+/*
+ * Learning from the values of files how they spell numbers and dates.
+ *
+ * A value with only one reading, such as 19,50 or 25.12.2024, refutes the others.  It counts only
+ * if its whole column looks like numbers or dates, or is declared so.
+ */
+#ifndef LAKE_SPELLING_EVIDENCE_H
+#define LAKE_SPELLING_EVIDENCE_H
+
+#include "pg/csv_json/text_file.h"
+#include "pg/csv_json/text_spelling.h"
+
+/* A value, and where it was found */
+typedef struct Witness
+{
+	const char *text;
+	const char *location;
+	uint64		line;
+	const char *column;
+} Witness;
+
+/* What values of one kind show.  Zero it to begin. */
+typedef struct KindEvidence
+{
+	bool		is_excluded;	/* does the column have other values? */
+	unsigned	refuted;		/* a set of readings */
+	Witness    *decisive;		/* the last value that added to them */
+	Witness    *contrary;		/* the first that only they would fit */
+	Witness    *ambiguous;		/* the first with several readings */
+} KindEvidence;
+
+typedef struct SpellingEvidence
+{
+	bool		is_declared;	/* keep other values from excluding a kind? */
+	KindEvidence kinds[SPELLED_KINDS];
+} SpellingEvidence;
+
+/* Where values come from */
+typedef struct EvidenceSource
+{
+	TextSpelling spelling;		/* according to the options */
+	MemoryContext context;		/* for witnesses */
+	const char *location;
+	const TextFile *file;
+} EvidenceSource;
+
+/* Adds a value of the current line.  Returns a plain form of it, palloc'd, or text itself. */
+extern const char *spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source,
+										 const char *text);
+
+/* Adds the evidence of a column to that of all.  If they conflict, the earlier one prevails. */
+extern void spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence,
+									const char *column);
+
+/* Is there a value with several readings, which no other value has decided? */
+extern bool spelling_evidence_is_lacking(const SpellingEvidence *all);
+
+/* Raises the error of text_spelling_apply() for such a value, or for a contrary one. */
+extern void spelling_evidence_check(const SpellingEvidence *all);
+
+/* Returns a copy of options, with those that the evidence decides. */
+extern List *spelling_evidence_options(const SpellingEvidence *all, List *options);
+
+#endif							/* LAKE_SPELLING_EVIDENCE_H */

@@ -1,0 +1,185 @@
+/*
+ * Applying the options decimal_separator, thousands_separator and date_order to values.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
+
+#include "base/text.h"
+#include "pg/config/option_value.h"
+#include "pg/csv_json/text_spelling.h"
+
+#define MAX_SHOWN_BYTES 100
+
+static const struct
+{
+	unsigned	reading;
+	const char *option;
+	const char *value;
+}			choices[] = {
+	{READING_POINT, "decimal_separator", "."},
+	{READING_COMMA, "decimal_separator", ","},
+	{READING_DMY, "date_order", "DMY"},
+	{READING_MDY, "date_order", "MDY"},
+	{READING_YMD, "date_order", "YMD"}
+};
+
+/* ---- options ---- */
+
+/* Returns the readings that an option leaves. */
+static unsigned
+chosen_readings(List *options, const char *name, SpelledKind kind, const char *valid)
+{
+	const char *value = options_find_local(options, name);
+
+	if (value == NULL)
+		return spelling_readings_of(kind);
+	for (int i = 0; i < lengthof(choices); i++)
+	{
+		if (strcmp(choices[i].option, name) == 0 && pg_strcasecmp(choices[i].value, value) == 0)
+			return choices[i].reading;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			errmsg("invalid value for option \"%s\": \"%s\"", name, value),
+			errhint("Valid values are %s.", valid));
+}
+
+/* A point between thousands implies a decimal comma, and the reverse. */
+static unsigned
+number_readings(List *options, const char *thousands)
+{
+	unsigned	readings = chosen_readings(options, "decimal_separator", SPELLED_NUMBER,
+										   "'.' and ','");
+
+	if (thousands == NULL)
+		return readings;
+	if (strcmp(thousands, ".") == 0)
+		readings &= READING_COMMA;
+	if (strcmp(thousands, ",") == 0)
+		readings &= READING_POINT;
+	if (readings == 0 || strpbrk(thousands, "0123456789+-eE") != NULL ||
+		(thousands[0] != '\0' && thousands[pg_utf_mblen((const uint8 *) thousands)] != '\0'))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must be empty, or one character that has no other meaning in a number",
+					   "thousands_separator"));
+	return readings;
+}
+
+TextSpelling
+text_spelling_of(List *options)
+{
+	const char *thousands = options_find(options, "thousands_separator");
+	unsigned	numbers = number_readings(options, thousands);
+	unsigned	dates = chosen_readings(options, "date_order", SPELLED_DATE, "DMY, MDY and YMD");
+
+	return (TextSpelling) {
+		.known = {numbers | dates, thousands},
+		.assumes_point = numbers == READINGS_OF_NUMBERS &&
+			!strings_equal(options_find_local(options, "delimiter"), ";")
+	};
+}
+
+void
+text_spelling_record(List **options, SpelledKind kind, unsigned readings)
+{
+	for (int i = 0; i < lengthof(choices); i++)
+	{
+		if (choices[i].reading == (readings & spelling_readings_of(kind)))
+			options_set_default(options, choices[i].option, choices[i].value);
+	}
+}
+
+/* ---- values ---- */
+
+bool
+text_spelling_kind(Oid type, SpelledKind *kind)
+{
+	*kind = type == DATEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID ?
+		SPELLED_DATE : SPELLED_NUMBER;
+	return *kind == SPELLED_DATE || type == INT2OID || type == INT4OID || type == INT8OID ||
+		type == FLOAT4OID || type == FLOAT8OID || type == NUMERICOID;
+}
+
+void
+text_spelling_read(const Spelling *spelling, SpelledKind kind, const char *text,
+				   SpelledValue *value)
+{
+	/* A plain number is in ASCII, and a plain date keeps the other bytes as they are. */
+	if (kind == SPELLED_NUMBER && GetDatabaseEncoding() != PG_UTF8 &&
+		GetDatabaseEncoding() != PG_SQL_ASCII)
+		text = pg_server_to_any(text, strlen(text), PG_UTF8);
+	spelling_read(spelling, kind, text, value);
+}
+
+static int
+shown_length(const char *text)
+{
+	return pg_mbcliplen(text, strlen(text), MAX_SHOWN_BYTES);
+}
+
+void
+text_spelling_report_ambiguous(SpelledKind kind, const char *text)
+{
+	if (kind == SPELLED_NUMBER)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+				errmsg("number \"%.*s\" is ambiguous", shown_length(text), text),
+				errdetail("Its separator could be a decimal mark, or separate thousands."),
+				errhint("Set the option decimal_separator to '.' or ','."));
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_DATETIME_FORMAT),
+			errmsg("date \"%.*s\" is ambiguous", shown_length(text), text),
+			errdetail("Its day, month and year could be in several orders."),
+			errhint("Set the option date_order to DMY, MDY or YMD."));
+}
+
+void
+text_spelling_report_contrary(SpelledKind kind, const char *text)
+{
+	if (kind == SPELLED_NUMBER)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+				errmsg("number \"%.*s\" does not have the decimal mark of the file",
+					   shown_length(text), text),
+				errhint("Correct the value, or set the option decimal_separator to '.' or ','."));
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_DATETIME_FORMAT),
+			errmsg("date \"%.*s\" does not have the date order of the file",
+				   shown_length(text), text),
+			errhint("Correct the value, or set the option date_order to DMY, MDY or YMD."));
+}
+
+char *
+text_spelling_apply(TextSpelling *spelling, SpelledKind kind, bool is_integer, char *text)
+{
+	char		whole[SPELLING_WHOLE_SIZE];
+	SpelledValue value;
+
+	text_spelling_read(&spelling->known, kind, text, &value);
+	if (value.readings == 0)
+		return text;
+
+	/* In a column of integers, 1.000 is as likely to be a thousand as one. */
+	if (value.is_ambiguous && kind == SPELLED_NUMBER && !is_integer &&
+		text_spelling_assumes(spelling, text))
+		text_spelling_read(&(Spelling) {READING_POINT}, kind, text, &value);
+	if (value.is_ambiguous && spelling->survey != NULL)
+	{
+		unsigned	found = text_spelling_of(spelling->survey(spelling->survey_arg)).known.readings;
+
+		spelling->known.readings &= found | ~spelling_readings_of(kind);
+		text_spelling_read(&spelling->known, kind, text, &value);
+	}
+	if (value.is_ambiguous)
+		text_spelling_report_ambiguous(kind, text);
+
+	/* Earlier values may have been read with the assumed point. */
+	if (value.plain[0] == '\0' ||
+		(kind == SPELLED_NUMBER && spelling->assumes_point &&
+		 (value.readings & spelling->known.readings & READING_POINT) == 0))
+		text_spelling_report_contrary(kind, text);
+	return pstrdup(is_integer && spelling_make_whole(value.plain, whole) ? whole : value.plain);
+}
