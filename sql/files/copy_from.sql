@@ -38,8 +38,8 @@ BEGIN
     RAISE '% rows: %', tag, CASE WHEN tag > 9 THEN md5(result) ELSE result END;
 EXCEPTION WHEN OTHERS THEN
     GET STACKED DIAGNOSTICS context = PG_EXCEPTION_CONTEXT, hint = PG_EXCEPTION_HINT;
-    RETURN replace(concat_ws('; ', SQLERRM, substring(context FROM 'file "[^"]*"'),
-        substring(context FROM 'COPY \w+, (line [^\n]*)'), substring(hint FROM 'specify HEADER')), dir, '');
+    RETURN replace(concat_ws('; ', SQLERRM, substring(context FROM 'file "[^"]*"|file file:[^\n]*'),
+        substring(context FROM '(?n)^(?:COPY \w+, )?(line .*)'), substring(hint FROM 'specify HEADER')), dir, '');
 END $$;
 CREATE FUNCTION compare(name text, options text = '', columns text = '', clause text = '') RETURNS text LANGUAGE sql AS $$
     SELECT CASE WHEN h = l THEN h ELSE format('DIFFERENT: %s and %s', h, l) END
@@ -71,7 +71,7 @@ SELECT FROM put('many/a.csv', U&'\FEFF' || E'id,s\r\n1,a\r\n2,b') a, put('many/b
     put('many/_SUCCESS', 'x') c, export('many/c.csv.gz', $$SELECT 3 AS id, 'c' AS s$$, ', header');
 SELECT compare('many', ', format csv, header match');
 SELECT compare('many', ', format csv, header', clause => 'WHERE id <> 2');
-SELECT compare('many/*.csv');
+SELECT compare('many/*.csv'), compare('many/*.csv', ', header false');
 -- In the text format and in other encodings, those bytes are data.
 SELECT compare(put('a.csv', U&'\FEFF' || 'a'), options, '(s)') = format('1 rows: (,%sa)', kept)
 FROM (VALUES (', format text', U&'\FEFF'), (', encoding latin1', 'ï»¿')) v (options, kept);
@@ -142,7 +142,7 @@ SELECT load('checked', export('zero.' || format, 'SELECT 0 AS id')) FROM unnest(
 -- ---- inferred columns ----
 CREATE TABLE inferred (id bigint, n numeric(18,2), at timestamp) USING iceberg;
 SELECT load('inferred', put('a.csv', lines(E'%s,1.25,2024-05-01 10:00:00\n') || line), ', lakefdw_inferred', clause)
-FROM unnest('{",,","007,,",",1.234,",",,2024-05-01 10:00:00+02"}'::text[]) line, unnest('{"",WHERE id IS NULL}'::text[]) clause;
+FROM unnest('{",1.25,","007,,",",1.234,",",,2024-05-01 10:00:00+02"}'::text[]) line, unnest('{"",WHERE id IS NULL}'::text[]) clause;
 SELECT compare(put('a.json', content), ', lakefdw_inferred (a, "B c")') FROM unnest(ARRAY['{"a": 1, "B c": 2}', '{"d": 1}']) content;
 SELECT compare(put('a.csv', content), ', header, lakefdw_inferred')
 FROM unnest(ARRAY[E'ID,s\n1,a\n\n2,b\n\n', E's,id\n1,2\n', E'id,s\n1,5"\n2,6"\n', E'id,s\n1\n', 'id,s']) content;
@@ -183,7 +183,7 @@ CREATE VIEW v AS TABLE keyed;
 SELECT load('v', 'tree?.csv');
 CREATE FUNCTION nest() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
-    INSERT INTO keyed VALUES (NEW.id, left(compare('many/a.csv'), 7));
+    INSERT INTO keyed VALUES (NEW.id, left(compare('many/a.csv', ', header false'), 7));
     RETURN NEW;
 END $$;
 CREATE TRIGGER nest INSTEAD OF INSERT ON v FOR EACH ROW EXECUTE FUNCTION nest();

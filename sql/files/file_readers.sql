@@ -55,7 +55,7 @@ SELECT readers('names_json', 'xmin_1 bigint, k text');
 CALL put('bare/k=1/a', E'1,2\n3,4\n');
 SELECT readers('bare', 'column1 bigint, column2 bigint, k bigint');
 
--- COPY reads a single file by position, as PostgreSQL does.
+-- COPY reads a single file as it reads its directory.
 CALL put('one/a', E'b,a\n1,""\n2,\n');
 SELECT outcome(format($$CREATE TABLE t (%s); COPY t FROM 'file://%s' (format csv, %s)$$, columns, here(path), options))
 FROM (VALUES ('one/a', 'a int, b text', 'header'), ('one', 'a int, b text', 'header'), ('one', 'b int', 'header'),
@@ -163,10 +163,10 @@ CREATE FUNCTION sampled(path text, columns text, condition text = 'true') RETURN
   RETURN replace(outcome(format($$CREATE FOREIGN TABLE f (%s) SERVER file_readers
     OPTIONS (location %L, format 'parquet', sample_files '2'); CREATE VIEW t AS SELECT * FROM f WHERE %s$$,
     columns, here(path), condition)), here(''), '');
-SELECT sampled('sample', c) FROM unnest('{id int,n int,s jsonb,k bigint,extra int}'::text[]) c;
-SELECT sampled('sample', 'id int, gone int, lost jsonb', c) FROM unnest('{gone = 1,gone IS NULL}'::text[]) c;
+SELECT sampled('sample', c) FROM unnest('{id int,n int,s jsonb,k bigint,extra int,"n int, s jsonb, extra int, id int"}'::text[]) c;
+SELECT sampled('twins', 'fee int, gone int, lost jsonb', c) FROM unnest('{gone = 1,gone IS NULL}'::text[]) c;
 \set sample :here '/sample'
-CREATE FOREIGN TABLE rare (id int, extra int) SERVER file_readers OPTIONS (location :'sample', format 'parquet', sample_files '2');
+CREATE FOREIGN TABLE rare (id int, n int, s jsonb, extra int) SERVER file_readers OPTIONS (location :'sample', format 'parquet', sample_files '2');
 ALTER FOREIGN TABLE rare RENAME extra TO renamed;
 SELECT replace(outcome('CREATE VIEW t AS ' || query), here(''), '') FROM unnest(ARRAY['SELECT id FROM rare',
   'SELECT id FROM rare WHERE renamed = 2', 'SELECT count(renamed) FROM rare', 'SELECT max(renamed) FROM rare']) query;
@@ -230,8 +230,9 @@ SELECT outcome(format($$SET LOCAL TimeZone = %L; CREATE TABLE loaded (us %s); CO
 FROM (VALUES ('int96', 'Asia/Tokyo', 'timestamptz'), ('int96', 'Etc/UTC', 'timestamptz'),
              ('int96', 'Asia/Tokyo', 'timestamp'), ('local', 'Asia/Tokyo', 'timestamptz')) v (path, zone, type);
 CALL export('local_text', $$SELECT '01/02/2024' AS one, ARRAY['01/02/2024'] AS many, '[01/02/2024,)' AS span$$);
-SELECT outcome(format($$SET LOCAL TimeZone = 'Asia/Tokyo'; SET LOCAL DateStyle = 'ISO, DMY';
-  CREATE TABLE t (one timestamptz, many timestamptz[], span tstzrange); COPY t FROM %L (format parquet)$$, here('local_text')));
+SELECT outcome(format($$SET LOCAL TimeZone = 'Asia/Tokyo';
+  CREATE TABLE t (one timestamptz, many timestamptz[], span tstzrange); COPY t FROM %L (format parquet %s)$$,
+  here('local_text'), option)) FROM unnest(ARRAY['', ', date_order dmy']) option;
 CREATE TYPE day_text AS (day text);
 CREATE TYPE day_date AS (day date);
 CALL export('nested_text', $$SELECT ROW('01/02/03')::day_text AS s$$);
@@ -243,13 +244,14 @@ CALL export('infinite/b', $$SELECT unnest('{infinity,-infinity}'::date[]) AS d$$
 \! cd "$HERE/infinite" && LC_ALL=C sed -i s/lakefdw.infinity/another.property/ a && cp -p a c
 SELECT sampled('infinite', '', c) FROM unnest(ARRAY['true', $$d = 'infinity'$$]) c;
 
--- JSON warns if no key matches.  Case does not matter, and the last of equal keys counts.
+-- JSON fails if no key matches.  Case does not matter, and the last of equal keys counts.
 SELECT outcome(format(command, here(file('json', contents))))
 FROM unnest(ARRAY['{"data": [{"Id": 1}]} {}', '{"x": 1} {"id": 2} {"ID": 4, "ID": 3}', '{}']) contents,
   unnest(ARRAY[$$CREATE TABLE t ("Id" int); COPY t FROM 'file://%s' (format 'json')$$,
-    $$CREATE FOREIGN TABLE t ("Id" int) SERVER file_readers OPTIONS (location %L, format 'json')$$]) command;
+    $$CREATE FOREIGN TABLE t ("Id" int) SERVER file_readers OPTIONS (location %L, format 'json')$$,
+    $$CREATE FOREIGN TABLE t ("Id" int) SERVER file_readers OPTIONS (location %L, format 'json', directory_columns '')$$]) command;
 
--- A misspelled column gets a warning.  One that is only missing, or in a directory, does not.
+-- A misspelled column is an error.  One that is only missing, or in a directory, is not.
 CALL put('spelling/day=1/a.csv', E'id,amount\n1,2\n');
 SELECT outcome(format($$CREATE FOREIGN TABLE t (%s) SERVER file_readers OPTIONS (location %L, format 'csv')$$,
   columns, here('spelling')))

@@ -16,7 +16,7 @@ DECLARE result text; context text; hint text;
 BEGIN
   EXECUTE commands;
   SET LOCAL datestyle = iso;
-  EXECUTE $q$SELECT CASE WHEN count(*) > 9 THEN count(*) || ' rows'
+  EXECUTE $q$SELECT CASE WHEN count(*) > 9 THEN count(*) || ' rows from ' || min(t::text COLLATE "C")
     ELSE string_agg(t::text, ' ' ORDER BY t::text COLLATE "C") END FROM t$q$ INTO result;
   RAISE '%', result;
 EXCEPTION WHEN OTHERS THEN

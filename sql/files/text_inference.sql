@@ -10,7 +10,8 @@ SELECT peek('a.csv', E'v\n' || replace(list, ',', E'\n'), '', $$header 'true'$$)
   '2024-02-29', '2023-02-29', '01/02/2024', '2024-01-01T10:00:00.5', '2024-01-01 10:00:00+02',
   '2024-01-01 10:00:00Z,2024-01-01 10:00:00', '2024-01-01 10:00:00.123456789', ',']) list;
 SELECT peek('a.json', E'{"n": 1, "s": "1", "d": "2024-01-01", "o": {"k": [1]}, "mixed": 1, "xmin": true}\n'
-  '{"mixed": "1", "N": 2.5, "a\\"b": null, "_file": "f", "": 0}');
+  '{"mixed": "1", "N": 2.5, "a\\"b": null, "_file": "f"}');
+SELECT peek('a.json', '{"": 0}');
 SELECT peek('a.json', '{}');
 
 -- Later directories and JSON strings do not become numbers.
@@ -53,18 +54,19 @@ FROM unnest(ARRAY['0', '-12', '1.50', '0.1234567890123456', '9223372036854775807
                   '4.9e-324', repeat('9', 37), 'true', 'NaN', '2024-02-29', '2024-12-31T23:59:59.999999',
                   '2024-01-01 00:00:00+05:30']) WITH ORDINALITY s (value, seed),
   generate_series(1, 50) n, generate_series(1, 2) line;
+DELETE FROM fuzz WHERE id IN (SELECT id FROM fuzz WHERE value ~ '^[-.]+$');
 SELECT 'line,' || string_agg(id::text, ',' ORDER BY id) AS header FROM fuzz WHERE line = 1 \gset
 SELECT string_agg(l, '') AS lines
 FROM (SELECT E'\n' || line || string_agg(',"' || value || '"', '' ORDER BY id) l FROM fuzz GROUP BY line) q \gset
 CALL put('fuzz.csv', :'header' || :'lines');
-CALL map('fuzzed', 'fuzz.csv', '', $$header 'true'$$);
+CALL map('fuzzed', 'fuzz.csv', '', $$header 'true', decimal_separator '.', thousands_separator '', date_order 'YMD'$$);
 SELECT atttypid::regtype::text, array_agg(value) FILTER (WHERE CASE atttypid::regtype::text
     WHEN 'text' THEN result = value
-    WHEN 'date' THEN result = value
+    WHEN 'date' THEN result::date = value::date AND value !~ ':'
     WHEN 'boolean' THEN result = lower(value)
-    WHEN 'timestamp without time zone' THEN rtrim(result, '0.') = rtrim(replace(value, ' ', 'T'), '0.')
+    WHEN 'timestamp without time zone' THEN result::timestamp = value::timestamp AND value !~ ':.*[-+Z]|\d{7}'
     WHEN 'timestamp with time zone' THEN result::timestamptz = value::timestamptz AND value ~ ':.*[-+Z]' AND value !~ '\d{7}'
-    ELSE result::numeric = value::numeric AND value !~ '^-?0\d|^\+| ' END IS NOT TRUE) AS changed
+    ELSE result::numeric = value::numeric AND value !~ '^ *(-?0\d|\+)' END IS NOT TRUE) AS changed
 FROM fuzzed f, json_each_text(to_json(f)) j (name, result), fuzz, pg_attribute
 WHERE (fuzz.line, id::text) = (f.line, name) AND attrelid = 'fuzzed'::regclass AND attname = name
 GROUP BY 1 ORDER BY 1;

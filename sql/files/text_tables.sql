@@ -62,7 +62,7 @@ CREATE TYPE pair AS (n int, tags text[]);
 CREATE DOMAIN positive AS int CHECK (VALUE > 0);
 \set typed 'a smallint, b numeric, c interval, d int[], e pair, f jsonb, g char(3), h positive, i bytea'
 SELECT peek('a.csv', E'007,1.50,1 day,"{{1},{2}}","(1,{x})",[1],x,1,\\x01\n', :'typed');
-SELECT peek('a.json', '{"A": "7", "b": 1.50, "c": "1 day", "d": [[1], [null]], "e": {"tags": ["\""], "n": 1}, "f": "s", "z": 0}', :'typed');
+SELECT peek('a.json', '{"A": "7", "b": 1.50, "c": "1 day", "d": [[1], [null]], "e": {"tags": ["\""], "n": 1}, "f": "s", "z": null}', :'typed');
 CALL map('typed', 'a.json', :'typed');
 SELECT (e).n FROM typed WHERE (e).n = 1;
 ALTER TYPE pair ADD ATTRIBUTE more int;

@@ -88,6 +88,17 @@ def compare_load(server, duck, name, sql, duck_sql):
           f" CPU {leader + others:.0f} ms, {leader / (leader + others):.0%} in the leader", flush=True)
 
 
+def compare_readers(server: Server) -> None:
+    """Compares the reader for URLs with the one for paths, which has none of its rules to apply."""
+    def load(prefix: str) -> float:
+        server.run(f"""SET max_parallel_workers_per_gather = 0; DROP TABLE IF EXISTS loaded;
+            CREATE TABLE loaded ({TRIPS}) USING iceberg""")
+        return server.run(f"COPY loaded FROM '{prefix}{DIRECTORY}/trips.csv' (FORMAT csv)")[0]
+
+    a, b = medians(lambda: load("file://"), lambda: load(""))
+    show("load, CSV file by URL", a, "by path", b, "<= 1.1x")
+
+
 def measure():
     os.makedirs(DIRECTORY)
     os.chmod(DIRECTORY, 0o777)
@@ -103,6 +114,7 @@ def measure():
             COPY csv TO '{DIRECTORY}/{table}.parquet' (COMPRESSION zstd); DROP TABLE csv;
             CREATE VIEW {table} AS FROM '{DIRECTORY}/{table}.parquet'""")
 
+    compare_readers(server)
     target = f"TO '{DIRECTORY}/duck/loaded' (FORMAT parquet, COMPRESSION zstd"
     types = dict(column.split() for column in TRIPS.split(", "))
     compare_load(server, duck, "CSV file",

@@ -144,6 +144,8 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
 ], "SELECT to_json(t) FROM {t} t", EVERYONE) + each("plain tiered lake_keyed lake_root", [
     PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.{extension}'"
     for extension in ("csv", "json", "parquet")
+] + [
+    PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.csv' (DATE_ORDER dmy)"
 ], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + once([
     PARALLEL + f"CREATE TABLE n (d dom, e mood, p pair) USING iceberg WITH (load_from = '{WAREHOUSE}/rows.json')",
 ], f"COPY plain (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", [SUPERUSER]) + each("lake_table", [

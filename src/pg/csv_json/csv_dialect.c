@@ -149,9 +149,12 @@ read_lines(void *arg)
 {
 	DialectTrial *trial = arg;
 	TextFile   *file = text_file_open(trial->store, trial->source, false, trial->options);
+	ErrorContextCallback callback = {error_context_stack, text_file_error_context, file};
 
+	error_context_stack = &callback;
 	while (trial->lines < TRIAL_LINES && text_file_next(file, true))
 		add_line(trial, file);
+	error_context_stack = callback.previous;
 }
 
 /* Reads the file of another trial with one more option, unless that is already set. */
@@ -383,7 +386,8 @@ csv_dialect_detect(ObjectStore *store, const MatchedFile *source, List *options,
 	if (skipped != text_file_skipped_lines(options))
 		ereport(NOTICE,
 				errmsg_plural("skipping %d line above the header",
-							  "skipping %d lines above the header", skipped, skipped));
+							  "skipping %d lines above the header", skipped, skipped),
+				errhint("If that is wrong, set the option skip."));
 	if (options_find_local(options, "header") == NULL)
 		options_set_default(&best.options, "header", detect_header(&best) ? "true" : "false");
 	lake_arena_destroy(base.arena);

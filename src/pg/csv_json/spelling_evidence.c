@@ -143,7 +143,6 @@ describe_witness(void *arg)
 	const Witness *witness = arg;
 
 	errcontext("line %llu, column %s", (unsigned long long) witness->line, witness->column);
-	errcontext("sampling file \"%s\"", name_from_lake(witness->location));
 }
 
 void
@@ -153,10 +152,13 @@ spelling_evidence_check(const SpellingEvidence *all)
 	{
 		const KindEvidence *total = &all->kinds[kind];
 		Witness    *witness = total->contrary != NULL ? total->contrary : total->ambiguous;
-		ErrorContextCallback callback = {error_context_stack, describe_witness, witness};
+		ErrorContextCallback callback = {NULL, describe_witness, witness};
+		LakeErrorContext error_context;
 
 		if (total->contrary == NULL && !is_undecided(all, kind))
 			continue;
+		lake_context_push(&error_context, "sampling file", witness->location);
+		callback.previous = error_context_stack;
 		error_context_stack = &callback;
 		if (total->contrary != NULL)
 			text_spelling_report_contrary(kind, witness->text);

@@ -35,7 +35,7 @@ add_column(StringInfo sql, const TextColumn *column, bool is_in_files)
 
 	if (column->key[0] == '\0')
 		ereport(ERROR,
-				errcode(ERRCODE_INVALID_COLUMN_DEFINITION),
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("a foreign table cannot have a column for an empty key"),
 				errhint("Declare the other columns, or use load_from."));
 	appendStringInfo(sql, ", ADD COLUMN %s %s",

@@ -360,6 +360,24 @@ text_rows_input(TextRows *rows, int index)
 /* ---- the keys of JSON records ---- */
 
 void
+text_rows_check_any_key(const TextRows *rows)
+{
+	const char *missing = NULL;
+
+	if (rows->json == NULL || json_fields_unused_key(rows->json)[0] == '\0')
+		return;
+	for (int i = 0; i < rows->count; i++)
+	{
+		if (json_fields_was_supplied(rows->json, i))
+			return;
+		if (missing == NULL && !rows->columns[i].had_directory)
+			missing = rows->keys[i];
+	}
+	if (missing != NULL)
+		column_names_report_unmatched(missing, json_fields_unused_key(rows->json));
+}
+
+void
 text_rows_add_usage(const TextRows *rows, KeyUsage *usage)
 {
 	if (rows->json == NULL)

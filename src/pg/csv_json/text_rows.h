@@ -82,6 +82,9 @@ extern bool text_rows_is_spelled(const TextRows *rows, int index);
 /* Returns the current value for a column's input function, or NULL.  See text_spelling_apply(). */
 extern char *text_rows_input(TextRows *rows, int index);
 
+/* Raises 42703 if the JSON records so far have keys, but none for a column. */
+extern void text_rows_check_any_key(const TextRows *rows);
+
 /* Adds the JSON records that have been read to *usage. */
 extern void text_rows_add_usage(const TextRows *rows, KeyUsage *usage);
 

@@ -259,8 +259,13 @@ read_batch(TextScan *scan, RowBuffer *rows)
 	if (scan->text == NULL)
 		begin_file(scan);
 	MemoryContextSwitchTo(scan->value_context);
-	for (int i = 0; i < BATCH_MAX_ROWS && bytes < BATCH_BYTES && text_rows_next(scan->text); i++)
+	for (int i = 0; i < BATCH_MAX_ROWS && bytes < BATCH_BYTES; i++)
 	{
+		if (!text_rows_next(scan->text))
+		{
+			text_rows_check_any_key(scan->text);
+			break;
+		}
 		append_row(scan, rows);
 		bytes += scan->file->line_len;
 		scan->row_count++;

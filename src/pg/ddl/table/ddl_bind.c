@@ -10,7 +10,6 @@
 #include "utils/snapmgr.h"
 
 #include "pg/config/option.h"
-#include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_format.h"
 #include "pg/ddl/table/ddl_bind.h"
 #include "pg/pending/open_relation.h"
@@ -138,7 +137,11 @@ check_unsampled_columns(const TableChange *change)
 		if (column->is_stored && column->field == NULL &&
 			binding_is_unsampled(&change->after.scope, &column->key) &&
 			(unused = find_unused_field(change)) != NULL)
-			column_names_report_unmatched(column->key.attribute, name_from_lake(unused->name));
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_COLUMN),
+					errmsg("column \"%s\" is not in the sampled files, while field \"%s\" has no column",
+						   column->key.attribute, name_from_lake(unused->name)),
+					errhint("If only some files have the column, increase the table option sample_files.  Otherwise rename or omit it, or add a column for the field."));
 	}
 }
 
