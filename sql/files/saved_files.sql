@@ -44,10 +44,10 @@ SELECT ways(contents, 'id int, item text, price numeric(8,2), sold date'), count
   E'id,item,price,sold\n1200,rug,1219.50,2024-03-04\n3,lamp,-7.75,2024-12-25\n',
   E'id;item;price;sold\r\n1.200;rug;1.219,50;04.03.2024\r\n3;lamp;-7,75;25.12.2024\r\n;;;\r\n;;;\r\n',
   E'id\titem\tprice\tsold\n1 200\trug\t1\u00A0219,50\t4 Mar 2024\n   \n3\tlamp\t\u22127,75\t25-Dec-24\n\n',
-  E'ID,Item,PRICE,Sold\n"1,200",rug,"1,219.50",3/4/2024\n,,,\n3,lamp,-7.75,12/25/2024\n',
+  E'ID,Item,PRICE,Sold\n"1,200",rug,"1,219.50",3/4/2024\n,,,\n3,lamp,(7.75),12/25/2024\n',
   E'id, item, price, sold\n1200, rug, 1219.50, 2024/3/4\n3, lamp,   -7.75 , 2024.12.25\n',
   E'Sales,,,\nRegion:,North,,\n,,,\nid ,item ,price ,sold \n1200,rug,1219.50,"March 4th, 2024"\n3,lamp,-7.75,Dec 25 2024',
-  E'sep=|\nid|item|price|sold\n1''200|rug|1''219.50|2024-3-4\n3|lamp|-7.75|2024-12-25\n']) contents GROUP BY 1;
+  E'sep=|\nid|item|price|sold\n1''200|rug|1''219.50|2024-3-4\n3|lamp|7.75-|2024-12-25\n']) contents GROUP BY 1;
 SELECT ways(E'at\n12/25/2024 9:05 PM\n3/4/2024 12:00:01 AM\n', 'at timestamp');
 SELECT ways('{"d": "04.03.2024", "n": 1.500} {"d": "25.12.2024"}', 'd date, n numeric(5,3)', name => 'a.json');
 SELECT peek('a.json', '{"i": 3.0, "a": [1.2e1], "s": "1.200,5", "f": 1.200}', 'i int, a int[], s numeric, f numeric');
@@ -67,8 +67,9 @@ SELECT peek('a.csv', E'k,n\na,1.000\n', 'k text, n int');
 SELECT peek('a.csv', NULL, '', o) FROM unnest(ARRAY[$$date_order 'x'$$, $$decimal_separator ';'$$,
   $$thousands_separator '1'$$, $$decimal_separator ',', thousands_separator ','$$]) o;
 
--- A late value can decide, but not contradict.
+-- A late value can decide, but not contradict.  A parallel COPY cannot look ahead once it has begun.
 SELECT ways(E'k,d\n' || repeat(E'a,04/03/2024\n', 1100) || E'b,25/03/2024\n', 'k text, d date');
+SELECT ways(E'k,d\n' || repeat(E'1,\n', 1100) || E'2,04/03/2024\n3,25/03/2024\n', 'k int, d date');
 SELECT ways(E'k,d\na,25/03/2024\nb,03/25/2024\n', 'k text, d date');
 SELECT ways(E'k;n\na;1,5\nb;2.5\n', 'k text, n numeric');
 SELECT ways(E'k,n\n' || repeat(E'a,1.200\n', 1100) || E'b,"1,5"\n', 'k text, n numeric');
@@ -85,6 +86,15 @@ SELECT peek('a.csv', E'd\n{04/03/2024}\n', 'd date[]', $$header 'true'$$ || o) F
 
 -- Codes stay text.
 SELECT peek('a.csv', E'n,section,host,version\n1,1.1,192.168.100.200,1.2.10\n2,1.10,192.168.100.201,1.2.11\n');
+
+-- Directories have fractions and timestamps too, unless that would merge two of them.
+CALL put('dirs/f=9.5/at=2024-03-04 10%3A00%3A00/v=1.1/a.csv', E'n\n1\n');
+CALL put('dirs/f=10.25/at=2024-03-04T11%3A30%3A00/v=1.10/a.csv', E'n\n2\n');
+CALL map('dirs', 'dirs');
+SELECT columns('dirs'), attempt('SELECT n, at FROM dirs WHERE f > 10');
+SELECT outcome(format('CREATE TABLE t () USING iceberg WITH (load_from = %L)', here('dirs')));
+CALL put('dirs/f=9.50/a.csv', E'n\n3\n');
+SELECT attempt('SELECT f FROM dirs');
 
 -- Names and encodings
 SELECT ways(E'n, GRÖSSE ,Größe\n1,2,3\n', '"n" int, "grösse" int, "GRÖßE" int');

@@ -5,6 +5,7 @@
  * write.
  */
 #include <errno.h>
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #define NULL_PARTITION "__HIVE_DEFAULT_PARTITION__"
 
 const LakeType hive_inferred_long = {.kind = LAKE_LONG, .is_inferred = true};
+const LakeType hive_inferred_double = {.kind = LAKE_DOUBLE, .is_inferred = true};
 
 static char *
 decode(LakeArena *arena, const char *start, const char *end)
@@ -95,6 +97,19 @@ parse_timestamp(LakeArena *arena, char *text, LakeTypeKind kind, int64_t *value)
 		 text_parse_timestamp(lake_printf(arena, "%s:00", text), len + 3, digits, true, value));
 }
 
+/* Is text a number as programs print a double, such as 9.5, 2 or 2.0, with at most 15 digits? */
+static bool
+is_plain_double(const char *text)
+{
+	const char *first = text + (*text == '-');
+	size_t		whole = strspn(first, "0123456789");
+	size_t		scale = first[whole] == '.' ? strspn(first + whole + 1, "0123456789") : 0;
+	const char *end = first + whole + (scale > 0 ? 1 + scale : 0);
+
+	return *end == '\0' && whole > 0 && whole + scale <= DBL_DIG &&
+		(*first != '0' || whole == 1) && (scale <= 1 || end[-1] != '0');
+}
+
 /* Parses text that is not empty as any type but a string.  May modify text. */
 static bool
 parse_scalar(LakeArena *arena, const LakeType *type, char *text, LakeValue *value)
@@ -119,6 +134,8 @@ parse_scalar(LakeArena *arena, const LakeType *type, char *text, LakeValue *valu
 				(type->kind == LAKE_LONG || value->i == (int32_t) value->i);
 		case LAKE_FLOAT:
 		case LAKE_DOUBLE:
+			if (type->is_inferred && !is_plain_double(text))
+				return false;
 			value->d = type->kind == LAKE_FLOAT ? (double) strtof(text, &end) : strtod(text, &end);
 			/* Subnormal numbers are valid, although they set errno. */
 			return (errno == 0 || (value->d != 0 && isfinite(value->d))) && *end == '\0';

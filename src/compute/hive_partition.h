@@ -10,6 +10,9 @@
 /* The type of a column that was inferred from directory names with integers */
 extern const LakeType hive_inferred_long;
 
+/* Likewise for fractions.  It rejects 1.10, which would become equal to 1.1. */
+extern const LakeType hive_inferred_double;
+
 /*
  * Finds the next directory of the form key=value in a file's location, and
  * advances *position past it.  *key and the string *text, which can be NULL, are

@@ -33,6 +33,7 @@
 
 static const LakeType string_type = {.kind = LAKE_STRING};
 static const LakeType date_type = {.kind = LAKE_DATE};
+static const LakeType timestamp_type = {.kind = LAKE_TIMESTAMP};
 
 /* ---- the file list ---- */
 
@@ -317,6 +318,21 @@ has_type(LakeArena *scratch, const Dataset *dataset, int index, const LakeType *
 	return has_value;
 }
 
+static const LakeType *
+infer_type(LakeArena *scratch, const Dataset *dataset, int index)
+{
+	static const LakeType *const types[] = {
+		&hive_inferred_long, &hive_inferred_double, &date_type, &timestamp_type
+	};
+
+	for (size_t i = 0; i < sizeof types / sizeof *types; i++)
+	{
+		if (has_type(scratch, dataset, index, types[i]))
+			return types[i];
+	}
+	return &string_type;
+}
+
 void
 dataset_finish(Dataset *dataset, int32_t last_id)
 {
@@ -339,8 +355,7 @@ dataset_finish(Dataset *dataset, int32_t last_id)
 			LakeField  *field = &schema->fields[schema->field_count++];
 
 			*field = (LakeField) {.id = ++last_id, .name = partition->name, .is_untyped = true};
-			field->type = has_type(scratch, dataset, i, &hive_inferred_long) ? &hive_inferred_long :
-				has_type(scratch, dataset, i, &date_type) ? &date_type : &string_type;
+			field->type = infer_type(scratch, dataset, i);
 			source = field;
 		}
 		partition->field_id = partition->source_id = source->id;

@@ -80,19 +80,33 @@ copy_groups(const char **at, const char *separator, size_t first, char **out)
 	return last == 3;
 }
 
+/* Copies a leading sign.  Returns what must end the number, since accountants write (5) and 5-. */
+static const char *
+read_sign(const char **at, char **out)
+{
+	size_t		length = strlen(*at);
+
+	if (skip(at, "+"))
+		*(*out)++ = '+';
+	else if (skip(at, "-") || skip(at, MINUS_SIGN))
+		*(*out)++ = '-';
+	else if (length > 0 && (**at == '(' || (*at)[length - 1] == '-'))
+	{
+		*(*out)++ = '-';
+		return skip(at, "(") ? ")" : "-";
+	}
+	return "";
+}
+
 static bool
 read_number(const char *at, char mark, const char *thousands, char *out)
 {
+	const char *ending = read_sign(&at, &out);
+	bool		has_leading_zero = *at == '0';
 	const char *separator;
-	bool		has_leading_zero;
 	bool		is_grouped;
 	size_t		digits;
 
-	if (skip(&at, MINUS_SIGN))
-		*out++ = '-';
-	else if (*at == '-' || *at == '+')
-		*out++ = *at++;
-	has_leading_zero = *at == '0';
 	digits = copy_digits(&at, &out);
 	separator = find_separator(at, mark, thousands);
 	is_grouped = skip(&at, separator);
@@ -113,7 +127,7 @@ read_number(const char *at, char mark, const char *thousands, char *out)
 		digits = copy_digits(&at, &out);
 	}
 	*out = '\0';
-	return digits > 0 && *at == '\0';
+	return digits > 0 && strcmp(at, ending) == 0;
 }
 
 bool

@@ -225,9 +225,11 @@ copy_reader_open(CopyReader *reader, const CopyTarget *target)
 		return;
 	}
 	if (!reader->is_inferred)
-		reader->options = copy_survey(reader->input, reader->parser, reader->keys, reader->options);
+		reader->options = copy_survey(reader);
 	reader->input->skipped_lines = text_file_skipped_lines(reader->options);
 	copy_reader_use_text_rows(reader);
+	reader->text->spelling.survey = copy_survey_current;
+	reader->text->spelling.survey_arg = reader;
 }
 
 bool

@@ -3,13 +3,11 @@
  */
 #include "postgres.h"
 
-#include "commands/copyfrom_internal.h"
 #include "mb/pg_wchar.h"
 
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_survey.h"
 #include "pg/csv_json/csv_dialect.h"
-#include "pg/csv_json/text_rows.h"
 #include "pg/csv_json/text_survey.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -33,16 +31,17 @@ detect_dialect(const TextSurvey *survey)
 	return options;
 }
 
-List *
-copy_survey(const CopyInput *input, CopyFromState parser, char *const *keys, List *options)
+static TextSurvey
+describe_input(const CopyReader *reader)
 {
+	CopyFromState parser = reader->parser;
+	const CopyInput *input = reader->input;
 	const CopyTarget *target = input->target;
 	Oid		   *types = palloc_array(Oid, list_length(parser->attnumlist));
 	TextSurvey	survey = {
-		input->store, input->files, target->format == COPY_FILE_JSON, list_copy(options), 0, keys,
-		types
+		input->store, input->files, target->format == COPY_FILE_JSON, list_copy(reader->options), 0,
+		reader->keys, types
 	};
-	List	   *result = NIL;
 
 	foreach_int(attnum, parser->attnumlist)
 		types[survey.count++] = TupleDescAttr(parser->rel->rd_att, attnum - 1)->atttypid;
@@ -50,7 +49,20 @@ copy_survey(const CopyInput *input, CopyFromState parser, char *const *keys, Lis
 	if (target->has_compression)
 		options_set_default(&survey.options, "compression", target->codec == CODEC_NONE ? "none" :
 							target->codec == CODEC_GZIP ? "gzip" : "zstd");
-	if (target->format == COPY_FILE_CSV && target->location != NULL && input->files.count > 0)
+	return survey;
+}
+
+List *
+copy_survey(const CopyReader *reader)
+{
+	const CopyInput *input = reader->input;
+	TextSurvey	survey = describe_input(reader);
+	List	   *result = NIL;
+
+	/* The load uses the same requests. */
+	file_window_start(input->window);
+	if (reader->format == COPY_FILE_CSV && input->target->location != NULL &&
+		input->files.count > 0)
 		survey.options = detect_dialect(&survey);
 
 	/* The server's parser would reject that option. */
@@ -60,4 +72,15 @@ copy_survey(const CopyInput *input, CopyFromState parser, char *const *keys, Lis
 			result = lappend(result, option);
 	}
 	return result;
+}
+
+List *
+copy_survey_current(void *arg, SpelledKind kind)
+{
+	const CopyReader *reader = arg;
+	TextSurvey	survey = describe_input(reader);
+
+	survey.files = (FileList) {1, &survey.files.files[list_length(reader->input->names) - 1]};
+	survey.undecided = spelling_readings_of(kind);
+	return text_survey(&survey);
 }

@@ -4,15 +4,15 @@
 #ifndef LAKE_COPY_SURVEY_H
 #define LAKE_COPY_SURVEY_H
 
-#include "commands/copy.h"
-
-#include "pg/copy/copy_input.h"
+#include "pg/copy/copy_reader.h"
 
 /*
- * Returns a palloc'd copy of the options, with the dialect and the spelling that the files show.
- * keys has the name of each column of the parser.  Raises the errors of csv_dialect_detect().
+ * Returns a palloc'd copy of the reader's options, with the dialect and the spelling that its files
+ * show.  Raises the errors of csv_dialect_detect().
  */
-extern List *copy_survey(const CopyInput *input, CopyFromState parser, char *const *keys,
-						 List *options);
+extern List *copy_survey(const CopyReader *reader);
+
+/* A TextSpelling.survey for a CopyReader that has an input.  It searches the current file. */
+extern List *copy_survey_current(void *reader, SpelledKind kind);
 
 #endif							/* LAKE_COPY_SURVEY_H */

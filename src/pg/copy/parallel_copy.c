@@ -315,6 +315,9 @@ load_share(CopyLoad *load, const ParallelWrite *write)
 {
 	Relation	rel = load->reader->parser->rel;
 
+	/* A chunk need not belong to the current file, and all processes must read it alike. */
+	if (load->reader->text != NULL)
+		load->reader->text->spelling.survey = NULL;
 	load->shared = write->state;
 	load->buffer = palloc(load->shared->chunk_bytes);
 	load->row = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);

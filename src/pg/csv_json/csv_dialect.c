@@ -189,10 +189,15 @@ value_category(const char *text, const TypeEvidence *evidence)
 }
 
 static bool
-is_declared(const DialectTrial *trial, const char *field)
+is_declared(const DialectTrial *trial, int index)
 {
+	List	   *names = trial->declared->names;
+	const char *field = trial->columns[index].first;
+
 	CHECK_FOR_INTERRUPTS();
-	foreach_ptr(char, name, trial->declared->names)
+	if (index < list_length(names) && strcmp(list_nth(names, index), field) == 0)
+		return true;
+	foreach_ptr(char, name, names)
 	{
 		if (column_names_fit(name, field))
 			return true;
@@ -222,7 +227,7 @@ count_votes(const DialectTrial *trial)
 		if (text[0] == '\0')
 			continue;
 		votes.filled++;
-		votes.matches += is_declared(trial, text);
+		votes.matches += is_declared(trial, i);
 		add_value(&first, text);
 		type = inferred_type_of_values(column->evidence.has_values ? &column->evidence : &first);
 		if (type == TEXTOID)

@@ -36,12 +36,13 @@ is_uninformative(const KindEvidence *evidence, const Spelling *known, SpelledKin
 		(points == 1 && (known->readings & ~evidence->refuted & READING_COMMA) == 0);
 }
 
-/* Without a declaration, 192.168.100.200 is an address, and 1.2.10 a version. */
+/* Without a declaration, 192.168.100.200 is an address, (1) a label, and 1.2.10 a version. */
 static bool
 is_code(const Spelling *known, SpelledKind kind, const char *text, const SpelledValue *value)
 {
 	if (kind == SPELLED_NUMBER)
-		return text_spelling_count_points(text) == 3 && known->thousands == NULL;
+		return (text_spelling_count_points(text) == 3 && known->thousands == NULL) ||
+			(strpbrk(text, ".,") == NULL && (*text == '(' || text[strlen(text) - 1] == '-'));
 	return value->has_short_year && (known->readings & READINGS_OF_DATES) == READINGS_OF_DATES &&
 		value->readings != READINGS_OF_DATES && strchr(text, '/') == NULL;
 }

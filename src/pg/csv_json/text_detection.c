@@ -42,7 +42,7 @@ add_column(StringInfo sql, const TextColumn *column, bool is_in_files)
 					 name, ddl_column_type(column->type, column->typmod));
 	if (strcmp(column->name, column->key) != 0)
 		appendStringInfo(sql, " OPTIONS (column_name %s)", quote_literal_cstr(column->key));
-	if (type->kind == LAKE_LONG ||
+	if (type->kind == LAKE_LONG || type->kind == LAKE_DOUBLE ||
 		(is_in_files && (type->kind != LAKE_STRING || strcmp(column->key, TEXT_FILE_COLUMN) == 0)))
 		appendStringInfo(sql, ", ALTER COLUMN %s OPTIONS (ADD inferred_type '%s')", name,
 						 typemap_declaration(lake_current_arena(), type));

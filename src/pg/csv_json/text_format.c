@@ -211,6 +211,8 @@ bind_directories(TextTable *table)
 			column->source = SOURCE_DIRECTORY;
 		if (column->source == SOURCE_DIRECTORY && column->is_inferred && column->type == INT8OID)
 			table->dataset.schema.fields[i].type = &hive_inferred_long;
+		if (column->source == SOURCE_DIRECTORY && column->is_inferred && column->type == FLOAT8OID)
+			table->dataset.schema.fields[i].type = &hive_inferred_double;
 		if (column->source == SOURCE_DIRECTORY && column->partition >= 0)
 			spec->fields[column->partition].source_id = table->dataset.schema.fields[i].id;
 	}

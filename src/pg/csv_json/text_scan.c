@@ -115,14 +115,14 @@ add_column(TextScan *scan, int index)
  * table was created.
  */
 static List *
-survey_file(void *arg)
+survey_file(void *arg, SpelledKind kind)
 {
 	const TextScan *scan = arg;
 	const TextTable *table = scan->table;
 	MatchedFile source = scan->merger->source;
 	TextSurvey	survey = {
 		scan->store, {1, &source}, table->is_json, table->options, scan->text->count,
-		scan->text->keys
+		scan->text->keys, .undecided = spelling_readings_of(kind)
 	};
 	Oid		   *types = palloc_array(Oid, table->column_count);
 

@@ -168,9 +168,9 @@ text_spelling_apply(TextSpelling *spelling, SpelledKind kind, bool is_integer, c
 		text_spelling_read(&(Spelling) {READING_POINT}, kind, text, &value);
 	if (value.is_ambiguous && spelling->survey != NULL)
 	{
-		unsigned	found = text_spelling_of(spelling->survey(spelling->survey_arg)).known.readings;
+		TextSpelling found = text_spelling_of(spelling->survey(spelling->survey_arg, kind));
 
-		spelling->known.readings &= found | ~spelling_readings_of(kind);
+		spelling->known.readings &= found.known.readings | ~spelling_readings_of(kind);
 		text_spelling_read(&spelling->known, kind, text, &value);
 	}
 	if (value.is_ambiguous)

@@ -21,7 +21,7 @@ typedef struct TextSpelling
 	bool		assumes_point;
 
 	/* If set, searches the file for what decides a value with two readings. */
-	List	   *(*survey) (void *arg);
+	List	   *(*survey) (void *arg, SpelledKind kind);
 	void	   *survey_arg;
 } TextSpelling;
 

@@ -3,7 +3,8 @@
  */
 #include "postgres.h"
 
-#include "base/text.h"
+#include "port/pg_bitutils.h"
+
 #include "pg/config/option_value.h"
 #include "pg/csv_json/spelling_evidence.h"
 #include "pg/csv_json/text_rows.h"
@@ -77,9 +78,11 @@ has_seen_enough(SurveyState *state)
 {
 	const TextSurvey *survey = state->survey;
 	SpellingEvidence total = combine(state);
+	unsigned	refuted = total.kinds[SPELLED_NUMBER].refuted | total.kinds[SPELLED_DATE].refuted;
 
 	text_rows_add_usage(state->rows, &state->usage);
 	return !spelling_evidence_is_lacking(&total) &&
+		pg_popcount32(survey->undecided & ~refuted) <= 1 &&
 		!(survey->checks_keys && key_usage_find_missing(&state->usage, survey->count) >= 0);
 }
 
@@ -140,7 +143,8 @@ prepare_columns(SurveyState *state)
 		if (!text_spelling_kind(getBaseType(survey->types[i]), &kind))
 			continue;
 		state->columns[i].is_declared = true;
-		state->columns[i].kinds[kind == SPELLED_DATE ? SPELLED_NUMBER : SPELLED_DATE].is_excluded = true;
+		state->columns[i].kinds[SPELLED_NUMBER].is_excluded = kind != SPELLED_NUMBER;
+		state->columns[i].kinds[SPELLED_DATE].is_excluded = kind != SPELLED_DATE;
 		is_needed |= (~state->source.spelling.known.readings & spelling_readings_of(kind)) == 0;
 	}
 	return is_needed;

@@ -18,6 +18,7 @@ typedef struct TextSurvey
 	char	   *const *keys;
 	const Oid  *types;
 	bool		checks_keys;	/* call key_usage_check()? */
+	unsigned	undecided;		/* readings to decide among, or 0 */
 } TextSurvey;
 
 /*

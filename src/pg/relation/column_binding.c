@@ -338,6 +338,9 @@ with_declared_type(const LakeField *field, Form_pg_attribute attribute)
 	if (copy->type->kind == LAKE_LONG &&
 		strings_equal(options_find(options, "inferred_type"), "bigint"))
 		copy->type = &hive_inferred_long;
+	if (copy->type->kind == LAKE_DOUBLE &&
+		strings_equal(options_find(options, "inferred_type"), "double precision"))
+		copy->type = &hive_inferred_double;
 	return lake_type_is_nested(copy->type) ? field : copy;
 }
 
