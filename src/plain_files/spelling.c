@@ -110,8 +110,8 @@ read_number(const char *at, char mark, const char *thousands, char *out)
 	digits = copy_digits(&at, &out);
 	separator = find_separator(at, mark, thousands);
 	is_grouped = skip(&at, separator);
-	if (is_grouped &&
-		(digits == 0 || digits > 3 || has_leading_zero || !copy_groups(&at, separator, digits, &out)))
+	if (is_grouped && (digits == 0 || digits > 3 || has_leading_zero ||
+					   !copy_groups(&at, separator, digits, &out)))
 		return false;
 	if (*at == mark)
 	{

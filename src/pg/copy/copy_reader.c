@@ -2,8 +2,8 @@
  * Turning the input of a COPY FROM into rows of its table, in any format.
  *
  * The server's parser splits the lines of CSV and text, and is restarted for each file or chunk.
- * The rules of text_rows.h then apply, unless the command must mean what it does in PostgreSQL.  For
- * JSON and Parquet, the parser only lends its buffers, input functions and defaults.
+ * The rules of text_rows.h then apply, unless the command must mean what it does in PostgreSQL.
+ * For JSON and Parquet, the parser only lends its buffers, input functions and defaults.
  */
 #include "postgres.h"
 

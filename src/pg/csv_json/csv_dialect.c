@@ -97,7 +97,8 @@ add_value(TypeEvidence *evidence, const char *text)
 	text_spelling_read(&any, SPELLED_NUMBER, text, &value);
 	if (value.readings == 0)
 		text_spelling_read(&any, SPELLED_DATE, text, &value);
-	inferred_type_add(evidence, value.readings != 0 ? value.plain : text + strspn(text, " "), false);
+	text += strspn(text, " ");
+	inferred_type_add(evidence, value.readings != 0 ? value.plain : text, false);
 }
 
 /* A title or a label has fewer fields than the header, even if a spreadsheet has padded it. */

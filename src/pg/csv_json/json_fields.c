@@ -381,7 +381,7 @@ column_input(const JsonColumn *column, const JsonMember *member)
 	return column->is_json ? copy_text(member->json) : json_member_text(member);
 }
 
-/* Like find_column(), for the differences that the index does not know: other letters, and spaces. */
+/* Like find_column(), for what the index does not ignore: spaces, and case beyond ASCII. */
 static JsonColumn *
 find_similar_column(const JsonFields *fields, LakeBytes key)
 {

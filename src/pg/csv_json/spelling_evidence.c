@@ -86,7 +86,8 @@ spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source, 
 		if (own->is_excluded || is_uninformative(own, known, kind, text))
 			continue;
 		text_spelling_read(known, kind, text, &value);
-		if (value.plain[0] != '\0' && (evidence->is_declared || !is_code(known, kind, text, &value)))
+		if (value.plain[0] != '\0' &&
+			(evidence->is_declared || !is_code(known, kind, text, &value)))
 		{
 			weigh(own, source, kind, text, &value);
 			plain = pstrdup(value.plain);

@@ -84,8 +84,8 @@ add_directories(StringInfo sql, const TextTable *table, const TextLayout *layout
 }
 
 /*
- * Returns the options with the spelling of the declared columns.  Rejects a misspelled column, which
- * a query of one JSON file could not tell from a rare key.
+ * Returns the options with the spelling of the declared columns.  Rejects a misspelled column,
+ * which a query of one JSON file could not tell from a rare key.
  */
 static List *
 survey_declared(const TextTable *table, ObjectStore *store, FileList files, List *options)

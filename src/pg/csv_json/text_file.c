@@ -57,8 +57,11 @@ text_file_utf16(List *options)
 		return NULL;
 	name += strlen("UTF");
 	name += *name == '-' || *name == '_';
-	return strcmp(name, "16") == 0 ? "UTF-16" : pg_strcasecmp(name, "16LE") == 0 ? "UTF-16LE" :
-		pg_strcasecmp(name, "16BE") == 0 ? "UTF-16BE" : NULL;
+	if (pg_strcasecmp(name, "16LE") == 0)
+		return "UTF-16LE";
+	if (pg_strcasecmp(name, "16BE") == 0)
+		return "UTF-16BE";
+	return strcmp(name, "16") == 0 ? "UTF-16" : NULL;
 }
 
 bool
@@ -345,8 +348,9 @@ remove_spaces(TextFile *file)
 	{
 		char	   *field = file->fields[i];
 
-		if (field != NULL && field[0] == ' ')
-			file->fields[i] = strcmp(field + 1, file->copy->opts.null_print) == 0 ? NULL : field + 1;
+		if (field == NULL || field[0] != ' ')
+			continue;
+		file->fields[i] = strcmp(field + 1, file->copy->opts.null_print) == 0 ? NULL : field + 1;
 	}
 }
 

@@ -250,8 +250,9 @@ sample_files(ObjectStore *store, FileList files, int sample_size, bool is_json, 
 		lake_context_push(&error_context, "sampling file", source->location);
 		if (!is_json && sample->count == 0)
 		{
-			sample->options = csv_dialect_detect(store, source, options,
-												 &(DeclaredFields) {declared, list_length(declared)});
+			DeclaredFields fields = {declared, list_length(declared)};
+
+			sample->options = csv_dialect_detect(store, source, options, &fields);
 			sample->has_header = has_header(sample->options);
 		}
 		sample->source = (EvidenceSource) {text_spelling_of(sample->options), CurrentMemoryContext,

@@ -51,8 +51,8 @@ typedef struct TextRows
 } TextRows;
 
 /*
- * Prepares to read count columns, which files name by keys.  Borrows the arguments.  Of the options,
- * it reads those of text_spelling_of(), and header, which is "true", "false" or "match".
+ * Prepares to read count columns, which files name by keys.  Borrows the arguments.  It reads the
+ * options of text_spelling_of(), and header, which is "true", "false" or "match".
  */
 extern TextRows *text_rows_create(TextFile *file, int count, char *const *keys, List *options);
 

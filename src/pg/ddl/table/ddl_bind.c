@@ -113,8 +113,9 @@ find_unused_field(const TableChange *change)
 {
 	const LakeSchema *schema = change->after.scope.read;
 
-	for (const LakeField *field = schema->fields; field < schema->fields + schema->field_count; field++)
+	for (int j = 0; j < schema->field_count; j++)
 	{
+		const LakeField *field = &schema->fields[j];
 		bool		is_used = field->is_untyped;
 
 		for (int i = 0; i < change->column_count; i++)
