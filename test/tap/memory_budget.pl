@@ -93,9 +93,10 @@ for my $case (
 	for my $format ('csv', 'parquet')
 	{
 		my $url = "file://$dir/hosted/$name.$format";
+		my $header = $format eq 'csv' ? ", header 'false'" : '';
 
 		$node->safe_psql('postgres', "COPY (SELECT '$value' AS v) TO '$url' (SERVER hosted);
-			CREATE FOREIGN TABLE ${name}_$format (v $type) SERVER hosted OPTIONS (format '$format', location '$url')");
+			CREATE FOREIGN TABLE ${name}_$format (v $type) SERVER hosted OPTIONS (format '$format', location '$url' $header)");
 		exceeds_budget("COPY $name FROM '$url' (SERVER hosted)", "COPY of $type from $format");
 		exceeds_budget("INSERT INTO $name TABLE ${name}_$format", "scan of $type in $format");
 	}
