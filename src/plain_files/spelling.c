@@ -330,7 +330,7 @@ add_reading(SpelledValue *value, unsigned readings, unsigned possible, const cha
 	if ((readings & possible) == 0)
 		return;
 	if (value->plain[0] == '\0')
-		strcpy(value->plain, plain);
+		memcpy(value->plain, plain, strlen(plain) + 1);
 	else if (strcmp(value->plain, plain) != 0)
 		value->is_ambiguous = true;
 }
@@ -359,7 +359,7 @@ void
 spelling_read(const Spelling *spelling, SpelledKind kind, const char *text, SpelledValue *value)
 {
 	unsigned	possible = spelling->readings & spelling_readings_of(kind);
-	char		trimmed[SPELLING_MAX_LENGTH + 1];
+	char		trimmed[SPELLING_MAX_LENGTH + 1] = "";
 	char		plain[PLAIN_SIZE];
 	size_t		length;
 
@@ -372,7 +372,6 @@ spelling_read(const Spelling *spelling, SpelledKind kind, const char *text, Spel
 	if (length > SPELLING_MAX_LENGTH)
 		return;
 	memcpy(trimmed, text, length);
-	trimmed[length] = '\0';
 	if (kind == SPELLED_DATE)
 	{
 		add_dates(value, trimmed, possible);
