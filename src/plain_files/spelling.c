@@ -150,7 +150,7 @@ spelling_make_whole(const char *number, char *whole)
 
 		if (length == 0 || length > 3 || exponent[length] != '\0')
 			return false;
-		places += atoi(end + 1);
+		places += strtol(end + 1, NULL, 10);
 	}
 	else if (*end != '\0')
 		return false;

@@ -12,7 +12,7 @@
  */
 extern List *copy_survey(const CopyReader *reader);
 
-/* A TextSpelling.survey for a CopyReader that has an input.  It searches the current file. */
-extern List *copy_survey_current(void *reader, SpelledKind kind);
+/* A TextSpelling.survey whose arg is a CopyReader with an input.  It searches the current file. */
+extern List *copy_survey_current(void *arg, SpelledKind kind);
 
 #endif							/* LAKE_COPY_SURVEY_H */
