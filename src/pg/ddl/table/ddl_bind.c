@@ -105,13 +105,45 @@ rebind_column(const TableChange *change, const ColumnDefinition *before,
 			after->key.column_name = name_to_lake(before->key.attribute);
 	}
 	bind_column(&scope, after);
+}
 
-	/* A misspelled column of a new table would otherwise be null silently. */
-	if (change->before.options == NIL && after->is_stored && after->field == NULL &&
-		binding_is_unsampled(&scope, &after->key))
-		ereport(WARNING,
-				errmsg("column \"%s\" does not exist in the sampled files", after->key.attribute),
-				errhint("If only some files have the column, increase the table option sample_files."));
+/* Returns a field of the files, not of their directories, that has no column, or NULL. */
+static const LakeField *
+find_unused_field(const TableChange *change)
+{
+	const LakeSchema *schema = change->after.scope.read;
+
+	for (int j = 0; j < schema->field_count; j++)
+	{
+		const LakeField *field = &schema->fields[j];
+		bool		is_used = field->is_untyped;
+
+		for (int i = 0; i < change->column_count; i++)
+			is_used |= change->after.columns[i].field == field;
+		if (!is_used)
+			return field;
+	}
+	return NULL;
+}
+
+/* A misspelled column of a new table on Parquet files would otherwise be null silently. */
+static void
+check_unsampled_columns(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *column = &change->after.columns[i];
+		const LakeField *unused;
+
+		if (column->is_stored && column->field == NULL &&
+			binding_is_unsampled(&change->after.scope, &column->key) &&
+			(unused = find_unused_field(change)) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_COLUMN),
+					errmsg("column \"%s\" is not in the sampled files, while field \"%s\" has no column",
+						   column->key.attribute, name_from_lake(unused->name)),
+					errhint("If only some files have the column, increase the table option sample_files.  Otherwise rename or omit it, or add a column for the field."));
+	}
 }
 
 void
@@ -150,6 +182,8 @@ ddl_bind(TableChange *change)
 		if (new->is_stored)
 			rebind_column(change, old, new);
 	}
+	if (before->options == NIL)
+		check_unsampled_columns(change);
 }
 
 void
