@@ -247,8 +247,6 @@ SELECT position('\006absent' IN get_file(data_file('unknowns')));
 SELECT try($$INSERT INTO unknowns (p) VALUES ('{"x": 1}')$$);
 
 \echo == unsupported writes fail at the statement, not at COMMIT
-CALL edit('unknowns', '{schemas,0,fields,0,type}', '"geometry"');
-SELECT try('INSERT INTO unknowns (id) VALUES (1)');
 CALL edit('unknowns', '{schemas,0,fields,0,type}', '{"type": "struct", "fields": []}');
 SELECT try('UPDATE unknowns SET id = 0');
 CALL edit('unknowns', '{schemas,0,fields,0,type}', '{"type": "list", "element-id": 9, "element": "unknown", "element-required": false}');

@@ -88,12 +88,12 @@ SELECT put_file(here('list' || v), decode(replace(encode(get_file(here('lists/' 
 CALL make('added_lists', 'a timestamptz[]');
 SELECT attempt(format($$SELECT lake.add_files('added_lists', here('list%s'))$$, v)) FROM generate_series(1, 2) v;
 
--- In Parquet files, an unsupported type blocks only its column.
+-- Parquet files can have intervals.  An unsupported type blocks only its column.
 CALL map('intervals', 'intervals.parquet');
 CALL map('wide', 'wide.parquet');
 SELECT result('TABLE intervals'), result('TABLE wide');
 CREATE TYPE counted AS (n int);
-SELECT attempt(format('ALTER FOREIGN TABLE intervals ADD %s', c)) FROM unnest(ARRAY['span interval', 's jsonb', 's counted', 'a bytea[]']) c;
+SELECT attempt('ALTER FOREIGN TABLE wide ADD wide numeric');
 CALL make('target', 'id int, span bytea');
 SELECT attempt($$SELECT lake.add_files('target', here('intervals.parquet'))$$);
 

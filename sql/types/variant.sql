@@ -83,11 +83,13 @@ CALL edit('places', '{schemas,0,fields,2,type,element}', '"geography(srid:4269, 
 DELETE FROM places WHERE id = 1;
 ANALYZE places;
 SELECT * FROM places WHERE g > '\x01';
-SELECT try('UPDATE places SET id = 0');
-SELECT try($$SELECT lake.rewrite_data_files('places')$$);
-SELECT try(format($$SELECT lake.revert_snapshot('places', %s)$$, metadata('places')->'current-snapshot-id'));
+SELECT rows_added FROM lake.revert_snapshot('places', (metadata('places')->>'current-snapshot-id')::bigint);
+UPDATE places SET id = id - 1;
+SELECT added_data_files_count FROM lake.rewrite_data_files('places', options => '{"rewrite-all": true}');
 CALL edit('places', '{properties,write.delete.mode}', '"copy-on-write"');
-SELECT try('DELETE FROM places WHERE id = 2');
+DELETE FROM places WHERE id = 0;
+SELECT try($$INSERT INTO places VALUES (3, '\x01')$$);
+TABLE places;
 
 -- jsonb stores an offset for every 32nd child, and pads numbers and containers.
 CALL make('wide', $$n int, v jsonb OPTIONS (lake_type 'variant')$$, $$, format_version '3'$$);

@@ -163,6 +163,12 @@ json_find(LakeJson *object, const char *key)
 	return json_object_object_get(object, key);
 }
 
+bool
+json_has(LakeJson *object, const char *key)
+{
+	return json_object_object_get_ex(object, key, NULL);
+}
+
 LakeJson *
 json_get(LakeJson *object, const char *key)
 {

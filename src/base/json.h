@@ -39,6 +39,9 @@ extern LakeJson *json_parse(LakeArena *arena, LakeBytes text,
  */
 extern LakeJson *json_find(LakeJson *object, const char *key);
 
+/* Does the object have a member named key, even one that is null? */
+extern bool json_has(LakeJson *object, const char *key);
+
 /* Returns a required member.  Throws CORRUPT if it is absent or null. */
 extern LakeJson *json_get(LakeJson *object, const char *key);
 

@@ -213,6 +213,7 @@ const TableFormat iceberg_format = {
 	.list_files = iceberg_list_files,
 	.default_version = 2,
 	.field_defaults_since = 3,
+	.spatial_types_since = 3,
 	.promotes_types = true,
 	.evolve = iceberg_evolve,
 	.creation_mismatch = iceberg_creation_mismatch,

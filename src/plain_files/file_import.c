@@ -284,7 +284,8 @@ check_calendar(const FileImport *import, const ReaderColumn *column)
 static bool
 is_compatible(const ParquetField *source, const LakeType *type)
 {
-	LakeType	found = stored_type_of(source);
+	LakeType	found = lake_type_is_spatial(type) ?
+		stored_type_of_column(source) : stored_type_of(source);
 	bool		is_fixed = source->physical == PARQUET_FIXED_LEN_BYTE_ARRAY;
 
 	if (source->shape != PARQUET_PRIMITIVE)

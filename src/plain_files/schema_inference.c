@@ -125,7 +125,7 @@ type_name(LakeArena *arena, const LakeType *type)
 		return "list";
 	if (type->kind == LAKE_MAP)
 		return "map";
-	return lake_type_text(arena, type);
+	return type->is_interval ? "interval" : lake_type_text(arena, type);
 }
 
 /*
@@ -140,6 +140,8 @@ mixed_type(const FileMerge *merge, const LakeType *a, const LakeType *b)
 	merge->inference->has_mixed_types = true;
 	if (stored_type_fits(a, &type) && stored_type_fits(b, &type))
 		type.reads_narrower = true;
+	else if (lake_type_is_spatial(a) && lake_type_is_spatial(b))
+		type = (LakeType) {.kind = LAKE_BINARY};
 	else
 	{
 		type.kind = LAKE_UNSUPPORTED;
@@ -158,7 +160,12 @@ merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source
 	LakeType	found = stored_type_of_column(source);
 
 	if (type->kind != LAKE_UNSUPPORTED && !stored_type_fits(&found, type))
+	{
 		*type = stored_type_fits(type, &found) ? found : mixed_type(merge, type, &found);
+		type->geo_parameters = text_copy_or_null(merge->inference->arena, type->geo_parameters);
+	}
+	if (type->is_interval && found.is_interval && type->duration_unit != found.duration_unit)
+		type->duration_unit = DURATION_UNITS_DIFFER;
 	if (type->kind == LAKE_UNSUPPORTED)
 		return;
 	if (found.kind == LAKE_STRUCT)

@@ -266,6 +266,9 @@ typedef struct TableFormat
 	/* The first version in which fields can have default values, or INT_MAX */
 	int			field_defaults_since;
 
+	/* The first version that has geometry and geography, or 0 if none does */
+	int			spatial_types_since;
+
 	/* Can evolve widen a field without a rewrite?  See lake_type_widens(). */
 	bool		promotes_types;
 
@@ -496,6 +499,13 @@ struct LakeTable
 	int			record_key_count;
 	const char *const *record_key;
 };
+
+/* Can a table of this format and version have geometries and geographies? */
+static inline bool
+format_has_spatial_types(const TableFormat *format, int version)
+{
+	return format->spatial_types_since > 0 && version >= format->spatial_types_since;
+}
 
 /*
  * Throws UNSUPPORTED unless is_supported.  feature completes the message

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "types/spatial.h"
 #include "types/type.h"
 
 /* Searching this many fields is faster than indexing them. */
@@ -135,7 +136,8 @@ lake_primitive_equal(const LakeType *a, const LakeType *b)
 	if (a == NULL || b == NULL)
 		return a == b;
 	return a->kind == b->kind && a->precision == b->precision &&
-		a->scale == b->scale && a->length == b->length && texts_equal(a->name, b->name);
+		a->scale == b->scale && a->length == b->length && texts_equal(a->name, b->name) &&
+		spatial_parameters_equal(a->geo_parameters, b->geo_parameters);
 }
 
 bool
@@ -399,7 +401,6 @@ fields_equal(const LakeField *a, const LakeField *b, int count)
 		if (!lake_primitive_equal(left, right) ||
 			!texts_equal(left->definition, right->definition) ||
 			left->limit != right->limit || left->is_in_millis != right->is_in_millis ||
-			!texts_equal(left->geo_parameters, right->geo_parameters) ||
 			left->field_count != right->field_count ||
 			!fields_equal(left->fields, right->fields, left->field_count))
 			return false;

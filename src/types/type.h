@@ -38,6 +38,8 @@ typedef enum LakeTypeKind
 
 typedef struct LakeField LakeField;
 
+#define DURATION_UNITS_DIFFER (-1)
+
 typedef struct LakeType
 {
 	LakeTypeKind kind;
@@ -66,6 +68,15 @@ typedef struct LakeType
 	 * integers.
 	 */
 	bool		is_mixed;
+
+	/* Is it a string that shows the durations or intervals of plain files? */
+	bool		is_interval;
+
+	/*
+	 * The unit of those durations in nanoseconds, DURATION_UNITS_DIFFER, or 0.
+	 * A LAKE_LONG that has one reads only durations of that unit.
+	 */
+	int32_t		duration_unit;
 
 	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the
@@ -158,10 +169,17 @@ extern const char *lake_type_kind_name(LakeTypeKind kind);
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
 
 /*
- * Do two primitive types have the same kind, name, precision, scale and length?
+ * Do two primitive types have the same kind, name, precision, scale, length and CRS?
  * A NULL type equals only another NULL.
  */
 extern bool lake_primitive_equal(const LakeType *a, const LakeType *b);
+
+/* Is the type a geometry or a geography? */
+static inline bool
+lake_type_is_spatial(const LakeType *type)
+{
+	return type->kind == LAKE_GEOMETRY || type->kind == LAKE_GEOGRAPHY;
+}
 
 /* Is the type a struct, list or map? */
 extern bool lake_type_is_nested(const LakeType *type);

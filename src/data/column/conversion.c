@@ -17,6 +17,7 @@
 #include "base/decimal.h"
 #include "base/float_text.h"
 #include "data/column/conversion.h"
+#include "data/column/interval_text.h"
 #include "types/vector.h"
 
 #define MICROS_PER_DAY	INT64_C(86400000000)
@@ -296,6 +297,8 @@ CHECK_FUNCTION(convert_length, LakeBytes, check_length)
 /* ---- choosing a conversion ---- */
 
 #define L(logical)		(UINT32_C(1) << PARQUET_LOGICAL_##logical)
+/* An unrecognized annotation leaves the physical value, but not its unit. */
+#define PLAIN			(L(NONE) | L(UNRECOGNIZED))
 #define ANY_DETAIL		-1
 /* Rule details for INTEGER; TIME and TIMESTAMP use a ParquetUnit instead. */
 #define DETAIL_FITS		0		/* signed, or unsigned with fewer bits */
@@ -313,22 +316,22 @@ typedef struct ConversionRule
 
 static const ConversionRule rules[] =
 {
-	{LAKE_BOOLEAN, PARQUET_BOOLEAN, L(NONE), ANY_DETAIL, NULL, 0},
-	{LAKE_INT, PARQUET_INT32, L(NONE) | L(INTEGER), DETAIL_FITS, NULL, 0},
+	{LAKE_BOOLEAN, PARQUET_BOOLEAN, PLAIN, ANY_DETAIL, NULL, 0},
+	{LAKE_INT, PARQUET_INT32, PLAIN | L(INTEGER), DETAIL_FITS, NULL, 0},
 	{LAKE_INT, PARQUET_INT32, L(INTEGER), DETAIL_UNSIGNED,
 	convert_unsigned_int, 0},
-	{LAKE_LONG, PARQUET_INT64, L(NONE) | L(INTEGER), DETAIL_FITS, NULL, 0},
+	{LAKE_LONG, PARQUET_INT64, PLAIN | L(INTEGER), DETAIL_FITS, NULL, 0},
 	{LAKE_LONG, PARQUET_INT64, L(INTEGER), DETAIL_UNSIGNED,
 	convert_unsigned_64, 0},
-	{LAKE_LONG, PARQUET_INT32, L(NONE) | L(INTEGER), DETAIL_FITS,
+	{LAKE_LONG, PARQUET_INT32, PLAIN | L(INTEGER), DETAIL_FITS,
 	convert_int_long, 0},
 	{LAKE_LONG, PARQUET_INT32, L(INTEGER), DETAIL_UNSIGNED,
 	convert_unsigned_long, 0},
-	{LAKE_FLOAT, PARQUET_FLOAT, L(NONE), ANY_DETAIL, NULL, 0},
+	{LAKE_FLOAT, PARQUET_FLOAT, PLAIN, ANY_DETAIL, NULL, 0},
 	{LAKE_FLOAT, PARQUET_FIXED_LEN_BYTE_ARRAY, L(FLOAT16), ANY_DETAIL,
 	NULL, 0},
-	{LAKE_DOUBLE, PARQUET_DOUBLE, L(NONE), ANY_DETAIL, NULL, 0},
-	{LAKE_DOUBLE, PARQUET_FLOAT, L(NONE), ANY_DETAIL,
+	{LAKE_DOUBLE, PARQUET_DOUBLE, PLAIN, ANY_DETAIL, NULL, 0},
+	{LAKE_DOUBLE, PARQUET_FLOAT, PLAIN, ANY_DETAIL,
 	convert_float_double, 0},
 	{LAKE_DOUBLE, PARQUET_FIXED_LEN_BYTE_ARRAY, L(FLOAT16), ANY_DETAIL,
 	convert_float_double, 0},
@@ -359,17 +362,17 @@ static const ConversionRule rules[] =
 	{LAKE_TIMESTAMP_NS, PARQUET_INT32, L(DATE), ANY_DETAIL,
 	convert_scale_int, NANOS_PER_DAY},
 	{LAKE_STRING, PARQUET_BYTE_ARRAY,
-	L(NONE) | L(STRING) | L(ENUM) | L(JSON), ANY_DETAIL, NULL, 0},
+	PLAIN | L(STRING) | L(ENUM) | L(JSON), ANY_DETAIL, NULL, 0},
 	{LAKE_UUID, PARQUET_FIXED_LEN_BYTE_ARRAY, L(NONE) | L(UUID), ANY_DETAIL,
 	convert_length, 16},
 	{LAKE_UUID, PARQUET_BYTE_ARRAY, L(NONE), ANY_DETAIL, convert_length, 16},
-	{LAKE_FIXED, PARQUET_FIXED_LEN_BYTE_ARRAY, L(NONE) | L(UUID), ANY_DETAIL,
+	{LAKE_FIXED, PARQUET_FIXED_LEN_BYTE_ARRAY, PLAIN | L(UUID), ANY_DETAIL,
 	convert_length, 0},
 	{LAKE_FIXED, PARQUET_BYTE_ARRAY, L(NONE), ANY_DETAIL, convert_length, 0},
 	{LAKE_BINARY, PARQUET_BYTE_ARRAY,
-		L(NONE) | L(BSON) | L(STRING) | L(ENUM) | L(JSON) | L(GEOMETRY) |
+		PLAIN | L(BSON) | L(STRING) | L(ENUM) | L(JSON) | L(GEOMETRY) |
 	L(GEOGRAPHY), ANY_DETAIL, NULL, 0},
-	{LAKE_BINARY, PARQUET_FIXED_LEN_BYTE_ARRAY, L(NONE), ANY_DETAIL, NULL, 0},
+	{LAKE_BINARY, PARQUET_FIXED_LEN_BYTE_ARRAY, PLAIN, ANY_DETAIL, NULL, 0},
 	{LAKE_GEOMETRY, PARQUET_BYTE_ARRAY,
 	L(NONE) | L(GEOMETRY) | L(GEOGRAPHY), ANY_DETAIL, NULL, 0},
 	{LAKE_GEOGRAPHY, PARQUET_BYTE_ARRAY,
@@ -420,6 +423,7 @@ static const char *const logical_names[] = {
 	[PARQUET_LOGICAL_FLOAT16] = " (FLOAT16)",
 	[PARQUET_LOGICAL_INTERVAL] = " (INTERVAL)",
 	[PARQUET_LOGICAL_UNKNOWN] = " (UNKNOWN)",
+	[PARQUET_LOGICAL_UNRECOGNIZED] = " (with an unrecognized annotation)",
 	[PARQUET_LOGICAL_GEOMETRY] = " (GEOMETRY)",
 	[PARQUET_LOGICAL_GEOGRAPHY] = " (GEOGRAPHY)",
 	[PARQUET_LOGICAL_LIST] = " (LIST)",
@@ -526,6 +530,8 @@ find_rule(Conversion *conversion, const ParquetField *source,
 {
 	int			detail = rule_detail(source);
 
+	if (type->kind == LAKE_STRING && interval_text_find(conversion, source))
+		return true;
 	if (is_narrower_integer(source, type) && find_integer_rule(conversion, source, type))
 		return true;
 	if (type->reads_float_text && find_float_text_rule(conversion, source, type))
@@ -625,6 +631,11 @@ conversion_find(Conversion *conversion, LakeArena *arena,
 
 	if (!found)
 		throw_mismatch(arena, source, type);
+	if (!type->is_interval && type->duration_unit != 0 &&
+		type->duration_unit != source->duration_unit)
+		lake_throw_hint(LAKE_ERROR_INVALID, "Declare the column as interval.",
+						"the durations in column \"%s\" do not have the same unit in all files",
+						source_path(arena, source));
 	if (conversion->convert == convert_length &&
 		source->physical == PARQUET_FIXED_LEN_BYTE_ARRAY)
 	{
@@ -669,10 +680,12 @@ conversion_throw(const Conversion *conversion, LakeArena *arena,
 				 const ParquetField *source, const LakeType *type)
 {
 	const char *path = source_path(arena, source);
-	const char *wanted = lake_type_text(arena, type);
 	LakeTypeKind kind = kind_without_zone(type);
+	bool		is_interval = kind == LAKE_STRING &&
+		(source->duration_unit != 0 || source->logical == PARQUET_LOGICAL_INTERVAL);
+	const char *wanted = is_interval ? "interval" : lake_type_text(arena, type);
 	bool		is_time = kind == LAKE_TIME || kind == LAKE_TIMESTAMP ||
-		kind == LAKE_TIMESTAMP_NS;
+		kind == LAKE_TIMESTAMP_NS || is_interval;
 
 	if (conversion->failure == CONVERSION_LOSES_NANOSECONDS)
 		lake_throw_hint(LAKE_ERROR_DATETIME,

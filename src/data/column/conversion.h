@@ -20,6 +20,9 @@ typedef enum ConversionFailure
 
 typedef struct Conversion Conversion;
 
+/* The largest text_size of a conversion that can fail */
+#define CONVERSION_MAX_TEXT 48
+
 /*
  * Convert count values from in to out; the output for NULL rows is undefined.
  * Returns count on success. Otherwise sets conversion->failure and returns the

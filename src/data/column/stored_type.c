@@ -5,6 +5,7 @@
  */
 #include "data/column/stored_type.h"
 #include "parquet/format/parquet_schema.h"
+#include "types/spatial.h"
 
 #define UINT64_DIGITS 20
 
@@ -87,8 +88,11 @@ stored_type_fits(const LakeType *from, const LakeType *to)
 	if (to->kind == LAKE_UNSUPPORTED)
 		return !lake_type_is_nested(from);
 	if (from->kind == to->kind)
-		return from->scale == to->scale && from->precision <= to->precision;
+		return from->scale == to->scale && from->precision <= to->precision &&
+			spatial_parameters_equal(from->geo_parameters, to->geo_parameters);
 	return from->kind == LAKE_UNKNOWN ||
+		(lake_type_is_spatial(from) && to->kind == LAKE_BINARY) ||
+		(from->is_interval && to->duration_unit != 0) ||
 		(from->kind == LAKE_INT && to->kind == LAKE_LONG) ||
 		((from->kind == LAKE_INT || from->kind == LAKE_LONG) && to->is_unsigned) ||
 		((from->kind == LAKE_INT || from->kind == LAKE_LONG) && to->is_mixed) ||
@@ -105,6 +109,15 @@ stored_type_of_column(const ParquetField *field)
 		type.kind = LAKE_TIMESTAMP;
 	else if (type.kind == LAKE_TIMESTAMPTZ_NS)
 		type.kind = LAKE_TIMESTAMPTZ;
+	else if (field->duration_unit != 0 || field->logical == PARQUET_LOGICAL_INTERVAL)
+		type = (LakeType) {
+			.kind = LAKE_STRING, .is_interval = true, .duration_unit = field->duration_unit
+		};
+	else if (field->logical == PARQUET_LOGICAL_GEOMETRY)
+		type.kind = LAKE_GEOMETRY;
+	else if (field->logical == PARQUET_LOGICAL_GEOGRAPHY)
+		type.kind = LAKE_GEOGRAPHY;
+	type.geo_parameters = field->geo_parameters;
 	type.has_file_calendar = true;
 	return type;
 }

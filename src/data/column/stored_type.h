@@ -10,7 +10,10 @@
 /* Returns the type, without its fields, that represents a Parquet field best. */
 extern LakeType stored_type_of(const ParquetField *field);
 
-/* Likewise for an inferred column, whose timestamps are in microseconds. */
+/*
+ * Likewise for an inferred column.  Its timestamps are in microseconds, and it can be an interval or
+ * have a spatial type, whose parameters are borrowed.
+ */
 extern LakeType stored_type_of_column(const ParquetField *field);
 
 /*

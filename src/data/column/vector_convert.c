@@ -286,7 +286,8 @@ convert_values(VectorConverter *converter, VectorLayout layout, const void *in,
 	Conversion *conversion = &converter->conversion;
 	uint32_t	done = conversion->convert(conversion, in, nulls, count, out);
 
-	for (uint32_t i = done; i < count; i++)
+	/* A conversion to text continues after a failure. */
+	for (uint32_t i = done; i < count && conversion->text_size == 0; i++)
 	{
 		const char *from = (const char *) in + i * vector_layout_width(layout);
 		char	   *to = conversion->checks_only ? NULL :
@@ -417,6 +418,16 @@ vector_converter_load(VectorConverter *converter, const LakeVector *vector,
 	return apply_primitive(converter, vector);
 }
 
+/* Converts one value, only to find out whether that fails. */
+static bool
+value_fits(Conversion *conversion, const void *value)
+{
+	alignas(LakeInt128) char result[sizeof(LakeBytes) + CONVERSION_MAX_TEXT];
+
+	return conversion->convert == NULL ||
+		conversion->convert(conversion, value, NULL, 1, result) == 1;
+}
+
 /* Throws if the input row, or a value nested in it, does not fit its type. */
 static void
 check_row(VectorConverter *converter, uint32_t row)
@@ -424,14 +435,13 @@ check_row(VectorConverter *converter, uint32_t row)
 	const LakeVector *vector = converter->input;
 	uint32_t	first = row;
 	uint32_t	end = row + 1;
-	LakeValue	value;
 
 	if (!converter->has_failure || vector_is_null(vector, row))
 		return;
 	if (converter->unshredder != NULL)
 		unshredder_build(converter->unshredder, row);
 	else if (converter->child_count == 0 &&
-			 !vector_converter_value(converter, vector, row, &value))
+			 !value_fits(&converter->conversion, vector_value(vector, row)))
 		throw_failure(converter);
 	if (converter->layout == VECTOR_LIST || converter->layout == VECTOR_MAP)
 	{

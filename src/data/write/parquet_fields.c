@@ -12,6 +12,7 @@
 #include "data/write/parquet_fields.h"
 #include "parquet/format/parquet_schema.h"
 #include "types/field_names.h"
+#include "types/spatial.h"
 #include "types/value.h"
 #include "types/variant_encoding.h"
 
@@ -87,6 +88,8 @@ static const struct
 	[LAKE_UUID] = {PARQUET_FIXED_LEN_BYTE_ARRAY, .logical = PARQUET_LOGICAL_UUID, .length = 16},
 	[LAKE_FIXED] = {PARQUET_FIXED_LEN_BYTE_ARRAY, .logical = PARQUET_LOGICAL_NONE},
 	[LAKE_BINARY] = {PARQUET_BYTE_ARRAY, .logical = PARQUET_LOGICAL_NONE},
+	[LAKE_GEOMETRY] = {PARQUET_BYTE_ARRAY, .logical = PARQUET_LOGICAL_GEOMETRY},
+	[LAKE_GEOGRAPHY] = {PARQUET_BYTE_ARRAY, .logical = PARQUET_LOGICAL_GEOGRAPHY},
 };
 
 void
@@ -103,6 +106,7 @@ parquet_fields_set_primitive(ParquetField *out, const LakeType *type)
 	out->logical = primitives[type->kind].logical;
 	out->unit = primitives[type->kind].unit;
 	out->utc = primitives[type->kind].utc;
+	out->geo_parameters = type->geo_parameters;
 	out->type_length = type->kind == LAKE_FIXED ? type->length : primitives[type->kind].length;
 }
 
@@ -130,7 +134,9 @@ build_field(LakeArena *arena, const LakeField *field, const char *name,
 	out->leaf = -1;
 	if (!lake_type_is_nested(type))
 	{
-		if (value_form(type) == VALUE_NONE)
+		if (lake_type_is_spatial(type) ?
+			spatial_parse(type->geo_parameters).edges == EDGES_UNRECOGNIZED :
+			value_form(type) == VALUE_NONE)
 			throw_unwritable(arena, field);
 		parquet_fields_set_primitive(out, type);
 		out->leaf = (*leaf)++;

@@ -99,7 +99,7 @@ struct ParquetFile
 	int			leaf_count;
 	const ParquetNode **leaves;
 	bool		has_field_ids;
-	/* per leaf, whether TYPE_ORDER is declared; NULL without column orders */
+	/* per leaf, whether a known order is declared; NULL without column orders */
 	bool	   *ordered;
 	uint32_t	property_count;
 	ParquetProperty *properties;

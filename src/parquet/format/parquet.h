@@ -44,8 +44,9 @@ typedef enum ParquetLogical
 	PARQUET_LOGICAL_FLOAT16,
 	PARQUET_LOGICAL_INTERVAL,
 	PARQUET_LOGICAL_UNKNOWN,	/* always NULL */
-	PARQUET_LOGICAL_GEOMETRY,
-	PARQUET_LOGICAL_GEOGRAPHY,
+	PARQUET_LOGICAL_UNRECOGNIZED,	/* only the physical type is known */
+	PARQUET_LOGICAL_GEOMETRY,	/* geo_parameters */
+	PARQUET_LOGICAL_GEOGRAPHY,	/* geo_parameters */
 	/* annotations of groups */
 	PARQUET_LOGICAL_LIST,
 	PARQUET_LOGICAL_MAP,
@@ -85,6 +86,8 @@ struct ParquetField
 	bool		utc;
 	int32_t		bits;			/* for INTEGER */
 	bool		is_signed;
+	int32_t		duration_unit;	/* in nanoseconds; 0 unless it is a duration */
+	const char *geo_parameters; /* as in LakeType */
 	bool		is_union;		/* stands for an Avro union of several types */
 	int			leaf;			/* column chunk index; -1 for a group */
 

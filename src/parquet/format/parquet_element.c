@@ -111,11 +111,19 @@ read_time_unit(ByteCursor *cursor, const ThriftField *parent,
 	while (thrift_next(cursor, &field))
 	{
 		if (field.id < 1 || field.id > 3)
-			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "Parquet time unit %d is not supported", (int) field.id);
-		element->unit = (ParquetUnit) (PARQUET_MILLIS + field.id - 1);
+			element->logical = PARQUET_LOGICAL_UNRECOGNIZED;
+		else
+			element->unit = (ParquetUnit) (PARQUET_MILLIS + field.id - 1);
 		thrift_skip(cursor, &field);
 	}
+}
+
+static SpatialEdges
+read_edges(ByteCursor *cursor, const ThriftField *field)
+{
+	int32_t		edges = thrift_i32(cursor, field);
+
+	return edges >= 0 && edges < EDGES_UNRECOGNIZED ? (SpatialEdges) edges : EDGES_UNRECOGNIZED;
 }
 
 /* Reads a logical type's parameters, such as precision or time unit. */
@@ -155,13 +163,20 @@ read_logical_parameters(ByteCursor *cursor, const ThriftField *parent,
 			case PARQUET_LOGICAL_INTEGER * 10 + 2:
 				element->is_signed = thrift_bool(cursor, &field);
 				break;
+			case PARQUET_LOGICAL_GEOMETRY * 10 + 1:
+			case PARQUET_LOGICAL_GEOGRAPHY * 10 + 1:
+				element->reference.crs = thrift_binary(cursor, &field);
+				break;
+			case PARQUET_LOGICAL_GEOGRAPHY * 10 + 2:
+				element->reference.edges = read_edges(cursor, &field);
+				break;
 			default:
 				thrift_skip(cursor, &field);
 		}
 	}
 }
 
-/* Reads a LogicalType union, ignoring unrecognized annotations. */
+/* Reads a LogicalType union. */
 static void
 read_logical(ByteCursor *cursor, const ThriftField *parent,
 			 SchemaElement *element)
@@ -174,6 +189,7 @@ read_logical(ByteCursor *cursor, const ThriftField *parent,
 		if (field.id < 1 || field.id >= LENGTH_OF(logical_types) ||
 			logical_types[field.id] == PARQUET_LOGICAL_NONE)
 		{
+			element->logical = PARQUET_LOGICAL_UNRECOGNIZED;
 			thrift_skip(cursor, &field);
 			continue;
 		}
@@ -183,7 +199,7 @@ read_logical(ByteCursor *cursor, const ThriftField *parent,
 }
 
 /*
- * Applies the legacy ConvertedType unless there is a LogicalType.  UNKNOWN is
+ * Applies the legacy ConvertedType unless there is a known LogicalType.  UNKNOWN is
  * overridden too, because parquet-mr 1.12 writes it for INTERVAL columns.
  */
 static void
@@ -191,7 +207,8 @@ apply_converted(SchemaElement *element, int32_t converted)
 {
 	if (converted < 0 || converted >= LENGTH_OF(converted_types) ||
 		(element->logical != PARQUET_LOGICAL_NONE &&
-		 element->logical != PARQUET_LOGICAL_UNKNOWN))
+		 element->logical != PARQUET_LOGICAL_UNKNOWN &&
+		 element->logical != PARQUET_LOGICAL_UNRECOGNIZED))
 		return;
 	element->logical = converted_types[converted].logical;
 	element->unit = converted_types[converted].unit;
@@ -200,6 +217,24 @@ apply_converted(SchemaElement *element, int32_t converted)
 	/* Legacy time and timestamp annotations imply isAdjustedToUTC. */
 	element->utc = element->logical == PARQUET_LOGICAL_TIME ||
 		element->logical == PARQUET_LOGICAL_TIMESTAMP;
+}
+
+/* May a primitive's logical type annotate its physical type? */
+static bool
+fits_physical_type(const SchemaElement *element)
+{
+	int			logical = element->logical;
+
+	if (logical >= LENGTH_OF(logical_rules) || logical_rules[logical].name == NULL)
+		return true;
+	if ((logical_rules[logical].physical >> element->physical & 1) == 0)
+		return false;
+	if (logical == PARQUET_LOGICAL_INTEGER)
+		return (element->physical == PARQUET_INT64) == (element->bits == 64);
+	if (logical == PARQUET_LOGICAL_TIME)
+		return (element->physical == PARQUET_INT32) == (element->unit == PARQUET_MILLIS);
+	return logical_rules[logical].length == 0 ||
+		logical_rules[logical].length == element->type_length;
 }
 
 void
@@ -271,27 +306,16 @@ parquet_element_read(LakeArena *arena, ByteCursor *cursor,
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "column \"%s\" has unrecognized physical type %d",
 				   element->name, element->physical);
+	if (element->physical >= 0 && !fits_physical_type(element))
+		element->logical = PARQUET_LOGICAL_UNRECOGNIZED;
 }
 
 void
 parquet_element_check(const SchemaElement *element)
 {
 	int			logical = element->logical;
-	bool		fits;
 
-	if (logical >= LENGTH_OF(logical_rules) ||
-		logical_rules[logical].name == NULL)
-		return;
-	fits = (logical_rules[logical].physical >> element->physical & 1) != 0 &&
-		(logical_rules[logical].length == 0 ||
-		 logical_rules[logical].length == element->type_length);
-	if (logical == PARQUET_LOGICAL_INTEGER)
-		fits = fits && (element->physical == PARQUET_INT64) ==
-			(element->bits == 64);
-	if (logical == PARQUET_LOGICAL_TIME)
-		fits = fits && (element->physical == PARQUET_INT32) ==
-			(element->unit == PARQUET_MILLIS);
-	if (!fits)
+	if (!fits_physical_type(element))
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "column \"%s\" has logical type %s, which is invalid for physical type %s",
 				   element->name, logical_rules[logical].name,

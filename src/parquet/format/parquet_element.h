@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "parquet/format/parquet.h"
+#include "types/spatial.h"
 
 enum
 {
@@ -35,12 +36,14 @@ typedef struct SchemaElement
 	bool		utc;
 	int32_t		bits;
 	bool		is_signed;
+	SpatialReference reference; /* borrows from the footer */
 } SchemaElement;
 
 /*
  * Parses a Thrift SchemaElement into *element, which must be zeroed.  The name
- * is copied into arena.  Throws CORRUPT for invalid input and UNSUPPORTED for
- * an unknown physical type.
+ * is copied into arena.  An annotation that is unknown, or unknown for the physical
+ * type, becomes PARQUET_LOGICAL_UNRECOGNIZED.  Throws CORRUPT for invalid input and
+ * UNSUPPORTED for an unknown physical type.
  */
 extern void parquet_element_read(LakeArena *arena, ByteCursor *cursor,
 								 SchemaElement *element);

@@ -126,6 +126,8 @@ build_primitive(SchemaBuilder *builder, ParquetNode *node,
 	field->utc = element->utc;
 	field->bits = element->bits;
 	field->is_signed = element->is_signed;
+	if (field->logical == PARQUET_LOGICAL_GEOMETRY || field->logical == PARQUET_LOGICAL_GEOGRAPHY)
+		field->geo_parameters = spatial_format(builder->arena, element->reference);
 	field->layout = parquet_layout(field->physical, element->logical,
 								   element->precision);
 	field->leaf = file->leaf_count;

@@ -84,6 +84,15 @@ typedef struct LeafReader
 	size_t		defs_capacity;
 	uint32_t	level_count;
 	uint32_t	value_count;
+
+	/*
+	 * If is_dense, the last read consists of lists that have values and no
+	 * NULLs.  Instead of reps and defs, it has the index of each first value.
+	 */
+	bool		is_dense;
+	uint32_t   *starts;
+	size_t		starts_capacity;	/* bytes */
+	uint32_t	start_count;
 } LeafReader;
 
 /*

@@ -16,10 +16,13 @@
 #include "base/bytes.h"
 #include "base/decimal.h"
 #include "io/file.h"
+#include "io/http/digest.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/parquet_schema.h"
 #include "parquet/format/thrift.h"
+#include "parquet/read/arrow_schema.h"
 #include "parquet/read/footer.h"
+#include "parquet/read/geo_metadata.h"
 
 #define TAIL_BYTES			8	/* length and magic */
 #define FIRST_READ			((size_t) 64 << 10)
@@ -31,6 +34,10 @@
  * size (PARQUET-816)
  */
 #define OLD_WRITER_PADDING	100
+
+/* Members of union ColumnOrder */
+#define TYPE_ORDER				1
+#define IEEE_754_TOTAL_ORDER	2
 
 /* ---- column chunks and row groups ---- */
 
@@ -267,7 +274,10 @@ read_properties(LakeArena *arena, ByteCursor *cursor,
 	file->property_count = count;
 }
 
-/* Records which leaves declare TYPE_ORDER (member 1 of union ColumnOrder). */
+/*
+ * Records which leaves declare a known member of union ColumnOrder.  IEEE_754_TOTAL_ORDER differs
+ * from TYPE_ORDER only for NaN and signed zeros, for which no bound is trusted anyway.
+ */
 static void
 read_column_orders(LakeArena *arena, ByteCursor *cursor,
 				   const ThriftField *field, ParquetFile *file)
@@ -285,11 +295,14 @@ read_column_orders(LakeArena *arena, ByteCursor *cursor,
 	file->ordered = lake_alloc_array(arena, count, sizeof *file->ordered);
 	for (uint32_t i = 0; i < count; i++)
 	{
+		VectorLayout layout = file->leaves[i]->field.layout;
 		ThriftField order = {0};
 
 		while (thrift_next(cursor, &order))
 		{
-			file->ordered[i] = order.id == 1;
+			file->ordered[i] = order.id == TYPE_ORDER ||
+				(order.id == IEEE_754_TOTAL_ORDER &&
+				 (layout == VECTOR_F32 || layout == VECTOR_F64));
 			thrift_skip(cursor, &order);
 		}
 	}
@@ -398,6 +411,21 @@ assign_row_group_offsets(ParquetFile *file)
 	}
 }
 
+/* Adds what the key-value metadata says about the types of the fields. */
+static void
+annotate_fields(LakeArena *arena, ParquetFile *file)
+{
+	const char *encoded = parquet_file_property(file, ARROW_SCHEMA_KEY);
+	LakeBytes	message;
+
+	if (encoded != NULL && digest_from_base64(arena, encoded, &message))
+	{
+		arrow_schema_apply(message, (ParquetField *const *) file->fields, file->field_count);
+		lake_free(arena, (void *) message.data);
+	}
+	geo_metadata_apply(arena, file);
+}
+
 size_t
 parquet_tail_size(const InputFile *file)
 {
@@ -492,6 +520,7 @@ parquet_file_open_unless_avro(LakeArena *arena, InputFile *file)
 	cursor_init(&cursor, footer.data, footer.len, "Parquet footer");
 	read_file_metadata(arena, &cursor, parquet);
 	check_rows(parquet);
+	annotate_fields(arena, parquet);
 	assign_row_group_offsets(parquet);
 	lake_context_pop(&error_context);
 	return parquet;

@@ -584,10 +584,14 @@ leaf_writer_finish(LeafWriter *leaf, LakeArena *arena, ChunkRecord *chunk)
 	chunk->has_dictionary = leaf->coded_pages > 0;
 	if (chunk->has_dictionary)
 		page_add_dictionary(leaf);
+	chunk->is_compressed = leaf->codec != CODEC_NONE || leaf->encoded == 0;
 	chunk->size = (int64_t) leaf->encoded;
 	chunk->plain_size = (int64_t) leaf->plain;
 	chunk->value_count = (int64_t) leaf->chunk_levels;
 	chunk->null_count = (int64_t) leaf->chunk_nulls;
+	chunk->nan_count = 0;
+	for (size_t i = 0; i < leaf->pages.count; i++)
+		chunk->nan_count += leaf->pages.items[i].nan_count;
 	chunk->coded_pages = (int32_t) leaf->coded_pages;
 	chunk->plain_pages = (int32_t) (leaf->pages.count - leaf->coded_pages);
 	for (int side = 0; side < 2; side++)

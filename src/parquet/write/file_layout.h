@@ -13,6 +13,7 @@ typedef struct PageRecord
 	uint64_t	size;			/* bytes in the file, including the header */
 	int64_t		first_row;		/* relative to the row group */
 	int64_t		null_count;
+	int64_t		nan_count;
 	bool		is_null;		/* does the page contain only NULLs? */
 	EncodedBound bounds[2];
 } PageRecord;
@@ -23,10 +24,12 @@ typedef struct ChunkRecord
 	int64_t		offset;			/* file offset of the first page */
 	int64_t		data_offset;	/* file offset of the first data page */
 	bool		has_dictionary;
+	bool		is_compressed;
 	int64_t		size;
 	int64_t		plain_size;		/* uncompressed bytes, including headers */
 	int64_t		value_count;	/* number of entries, including NULLs */
 	int64_t		null_count;
+	int64_t		nan_count;
 	EncodedBound bounds[2];
 	int32_t		coded_pages;
 	int32_t		plain_pages;
@@ -41,5 +44,12 @@ typedef struct GroupRecord
 	int64_t		rows;
 	ChunkRecord *chunks;		/* one per leaf */
 } GroupRecord;
+
+/* Must the statistics of this leaf count NaNs? */
+static inline bool
+counts_nans(const ParquetField *field)
+{
+	return field->layout == VECTOR_F32 || field->layout == VECTOR_F64;
+}
 
 #endif							/* LAKE_FILE_LAYOUT_H */

@@ -20,7 +20,7 @@
 #define FORMAT_VERSION 2
 
 static void
-write_statistics(ThriftOutput *output, const ChunkRecord *chunk)
+write_statistics(ThriftOutput *output, const LeafWriter *leaf, const ChunkRecord *chunk)
 {
 	const EncodedBound *min = &chunk->bounds[0];
 	const EncodedBound *max = &chunk->bounds[1];
@@ -35,6 +35,8 @@ write_statistics(ThriftOutput *output, const ChunkRecord *chunk)
 		thrift_write_bool(output, 7, max->is_exact);
 	if (min->bytes.data != NULL)
 		thrift_write_bool(output, 8, min->is_exact);
+	if (counts_nans(leaf->field))
+		thrift_write_i64(output, 9, chunk->nan_count);
 	thrift_end(output);
 }
 
@@ -94,14 +96,15 @@ write_column_metadata(ThriftOutput *output, const FooterParts *parts,
 	thrift_write_list(output, 3, THRIFT_BINARY, (size_t) leaf->path_length);
 	for (int i = 0; i < leaf->path_length; i++)
 		thrift_add_text(output, leaf->path[i]);
-	thrift_write_i32(output, 4, codec_parquet_id(parts->options->codec));
+	thrift_write_i32(output, 4,
+					 codec_parquet_id(chunk->is_compressed ? parts->options->codec : CODEC_NONE));
 	thrift_write_i64(output, 5, chunk->value_count);
 	thrift_write_i64(output, 6, chunk->plain_size);
 	thrift_write_i64(output, 7, chunk->size);
 	thrift_write_i64(output, 9, chunk->data_offset);
 	if (chunk->has_dictionary)
 		thrift_write_i64(output, 11, chunk->offset);
-	write_statistics(output, chunk);
+	write_statistics(output, leaf, chunk);
 	write_encoding_statistics(output, chunk);
 	if (chunk->bloom.size > 0)
 	{

@@ -114,6 +114,12 @@ write_columns(LakeBuffer *out, const ParquetField *field,
 	thrift_write_list(&output, 5, THRIFT_I64, count);
 	for (uint32_t i = 0; i < count; i++)
 		thrift_add_integer(&output, pages[i].null_count);
+	if (counts_nans(field))
+	{
+		thrift_write_list(&output, 8, THRIFT_I64, count);
+		for (uint32_t i = 0; i < count; i++)
+			thrift_add_integer(&output, pages[i].nan_count);
+	}
 	thrift_end(&output);
 }
 

@@ -26,6 +26,10 @@
 #include "parquet/write/writer_options.h"
 #include "types/vector.h"
 
+/* See choose_codec(). */
+#define CODEC_SAMPLE_BYTES	((size_t) 64 << 10)
+#define MIN_SAVED_PERCENT	15
+
 /* pages between comparisons of the codec's modes, and the smallest page to use */
 #define TRIAL_INTERVAL	32
 #define MIN_TRIAL_BYTES	32768
@@ -204,7 +208,7 @@ make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 				   "column \"%s\" has a page of %zu bytes, more than the limit of %zu",
 				   leaf->field->name, workspace->page.len,
 				   PARQUET_MAX_PAGE_BYTES);
-	if (leaf->options->codec != CODEC_NONE)
+	if (leaf->codec != CODEC_NONE)
 	{
 		compress_page(leaf, type == PAGE_DATA && encoding == PARQUET_ENCODING_PLAIN &&
 					  leaf->field->physical == PARQUET_INT64);
@@ -329,10 +333,32 @@ compute_statistics(LeafWriter *leaf, PageRecord *page)
 		bounds_find(field, leaf->kind, &leaf->values,
 					(size_t) leaf->page_values, &bounds, &nans);
 	bounds_check(field, &bounds);
+	page->nan_count = (int64_t) nans;
 	leaf->totals->nan_count += (int64_t) nans;
 	bounds_widen(field, &leaf->bounds, &bounds);
 	for (int side = 0; side < 2; side++)
 		page->bounds[side] = bound_encode(field, leaf->arena, &bounds, side);
+}
+
+/*
+ * Chooses a chunk's codec by the values of its first page.  Lists of floats are usually embeddings.
+ * Compression saves a few percent of those, and makes a search several times slower.
+ */
+static LakeCodec
+choose_codec(const LeafWriter *leaf)
+{
+	const ParquetWriterOptions *options = leaf->options;
+	const LakeBuffer *values = leaf->coded ? &leaf->dict.values : &leaf->values;
+	LakeBuffer *packed = &leaf->workspace->packed;
+	size_t		size = values->len < CODEC_SAMPLE_BYTES ? values->len : CODEC_SAMPLE_BYTES;
+
+	if (options->codec == CODEC_NONE || leaf->max_rep == 0 ||
+		leaf->field->physical != PARQUET_FLOAT || size < MIN_TRIAL_BYTES)
+		return options->codec;
+	packed->len = 0;
+	codec_compress_append(leaf->workspace->context, options->codec, options->level, values->data,
+						  size, packed);
+	return packed->len > size / 100 * (100 - MIN_SAVED_PERCENT) ? CODEC_NONE : options->codec;
 }
 
 static PageRecord *
@@ -355,6 +381,8 @@ page_finish(LeafWriter *leaf)
 				   "column \"%s\" has more than %d elements in a page",
 				   leaf->field->name, INT32_MAX);
 	compute_statistics(leaf, page);
+	if (leaf->pages.count == 1)
+		leaf->codec = choose_codec(leaf);
 	leaf->workspace->page.len = 0;
 	write_levels(leaf, leaf->reps, leaf->max_rep);
 	write_levels(leaf, leaf->defs, leaf->max_def);

@@ -39,6 +39,7 @@ static const struct
 	[PARQUET_LOGICAL_FLOAT16] = {NO_ANNOTATION, 15},
 	[PARQUET_LOGICAL_INTERVAL] = {21, NO_ANNOTATION},
 	[PARQUET_LOGICAL_UNKNOWN] = {NO_ANNOTATION, 11},
+	[PARQUET_LOGICAL_UNRECOGNIZED] = {NO_ANNOTATION, NO_ANNOTATION},
 	[PARQUET_LOGICAL_GEOMETRY] = {NO_ANNOTATION, 17},
 	[PARQUET_LOGICAL_GEOGRAPHY] = {NO_ANNOTATION, 18},
 	[PARQUET_LOGICAL_LIST] = {3, 3},
@@ -157,6 +158,16 @@ converted_type(const ParquetField *field, ParquetLogical logical)
 	}
 }
 
+/* Writes the fields of a GeometryType or GeographyType that differ from their defaults. */
+static void
+write_reference(ThriftOutput *output, SpatialReference reference)
+{
+	if (reference.crs.len > 0)
+		thrift_write_binary(output, 1, reference.crs.data, reference.crs.len);
+	if (reference.edges != EDGES_SPHERICAL)
+		thrift_write_i32(output, 2, (int32_t) reference.edges);
+}
+
 /* Writes the fields of a LogicalType union member, if it has any. */
 static void
 write_parameters(ThriftOutput *output, const ParquetField *field,
@@ -178,6 +189,10 @@ write_parameters(ThriftOutput *output, const ParquetField *field,
 		case PARQUET_LOGICAL_INTEGER:
 			thrift_write_byte(output, 1, (int8_t) field->bits);
 			thrift_write_bool(output, 2, field->is_signed);
+			break;
+		case PARQUET_LOGICAL_GEOMETRY:
+		case PARQUET_LOGICAL_GEOGRAPHY:
+			write_reference(output, spatial_parse(field->geo_parameters));
 			break;
 		case PARQUET_LOGICAL_VARIANT:
 			thrift_write_byte(output, 1, 1);	/* specification_version */

@@ -97,6 +97,7 @@ typedef struct LeafWriter
 	uint64_t	encoded;		/* compressed bytes of finished pages */
 	uint64_t	plain;			/* uncompressed bytes of finished pages */
 	uint32_t	coded_pages;
+	LakeCodec	codec;			/* of the chunk, chosen with its first page */
 	uint32_t	next_trial;		/* page_count at which to compare codec modes */
 	bool		integer_mode;	/* did the integer mode win the last trial? */
 	PageBlock  *blocks;

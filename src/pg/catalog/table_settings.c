@@ -406,6 +406,13 @@ set_properties(TableCreation *creation, const List *strings)
 	creation->property_count = (int) pairs.count;
 }
 
+int
+table_settings_version(const char *value)
+{
+	return get_number(parse_json(value != NULL ? value : "{}"), "format_version",
+					  BASELINE_FORMAT_VERSION);
+}
+
 void
 table_settings_apply(TableCreation *creation, const char *value)
 {
@@ -416,7 +423,7 @@ table_settings_apply(TableCreation *creation, const char *value)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("option \"%s\" comes from a later version of lakefdw",
 					   OPTION_TABLE_SETTINGS));
-	creation->format_version = get_number(settings, "format_version", BASELINE_FORMAT_VERSION);
+	creation->format_version = table_settings_version(value);
 	for (int i = 0; i < creation->schema->field_count; i++)
 	{
 		/* An earlier dump has no settings. */

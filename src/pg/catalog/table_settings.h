@@ -21,4 +21,7 @@ extern const char *table_settings_describe(Oid relid, const LakeTable *table);
  */
 extern void table_settings_apply(TableCreation *creation, const char *value);
 
+/* Returns the format version that table_settings_apply() starts from. */
+extern int	table_settings_version(const char *value);
+
 #endif							/* LAKE_TABLE_SETTINGS_H */

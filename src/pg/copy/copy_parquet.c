@@ -19,6 +19,7 @@
 #include "pg/config/guc.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/csv_json/column_names.h"
+#include "pg/datum/duration.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -116,6 +117,7 @@ choose_conversion(CopiedColumn *column, const LakeField *field, bool is_exact)
 
 	if (field->type->kind == LAKE_UNKNOWN)
 		return;
+	duration_reject_numbers(field->type, type, NameStr(column->attribute->attname));
 
 	/* Unannotated strings would turn into hexadecimal digits. */
 	if (!is_exact && declaration != NULL && strncmp(declaration, "bytea", 5) != 0 &&
@@ -195,6 +197,8 @@ bind_dataset(CopyParquet *rows, const Dataset *dataset)
 	CopyFromState parser = rows->parser;
 	int			count = list_length(parser->attnumlist);
 	const int  *matches = match_fields(rows, &dataset->schema);
+	const LakeSchema *all = &rows->input->dataset->schema;
+	const int  *overall = match_fields(rows, all);
 	const LakeField **fields = palloc_array(const LakeField *, count);
 	TaskReaderOptions options = {
 		.store = rows->input->store, .schema = &dataset->schema, .columns = fields,
@@ -214,6 +218,10 @@ bind_dataset(CopyParquet *rows, const Dataset *dataset)
 		column->position = options.column_count++;
 		fields[column->position] =
 			field_for_column(&dataset->schema.fields[matches[i]], column->attribute);
+		if (overall[i] >= 0)
+			fields[column->position] = duration_field(fields[column->position],
+													  all->fields[overall[i]].type,
+													  column->attribute->atttypid);
 		choose_conversion(column, fields[column->position], rows->is_exact);
 	}
 	rows->reader = task_reader_create(lake_current_arena(), &options);

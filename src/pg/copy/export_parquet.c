@@ -9,6 +9,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/copy/export_parquet.h"
+#include "pg/datum/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
@@ -28,9 +29,11 @@ add_column(Export *export, Form_pg_attribute attribute)
 	LakeField  *field = &schema->fields[schema->field_count];
 
 	field->name = name_to_lake(name);
-	field->type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
-									attribute->atttypmod, Max(attribute->attndims, 0),
-									export->output != NULL ? name : "");
+	field->type = extension_type_storage(attribute->atttypid, attribute->atttypmod, true);
+	if (field->type == NULL)
+		field->type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
+										attribute->atttypmod, Max(attribute->attndims, 0),
+										export->output != NULL ? name : "");
 	lake_fields_mark_infinity(field, 1);
 	export->columns[schema->field_count++] =
 		datum_writer_create(field->type, false, attribute->atttypid, attribute->atttypmod, name);

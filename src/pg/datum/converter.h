@@ -21,6 +21,8 @@ typedef struct JsonConverter JsonConverter;
 typedef struct ArrayConverter ArrayConverter;
 typedef struct RowConverter RowConverter;
 typedef struct TextForm TextForm;
+typedef struct EmbeddingConverter EmbeddingConverter;
+typedef struct SpatialForm SpatialForm;
 
 /*
  * Convert count selected rows, allocating in context.  nulls[] is already set.
@@ -68,7 +70,9 @@ struct ColumnConverter
 	ArrayConverter *array;
 	RowConverter *row;
 	JsonConverter *json;
+	EmbeddingConverter *embedding;
 	TextForm   *text_form;
+	SpatialForm *spatial;		/* comes with a text_form */
 };
 
 /*

@@ -33,6 +33,7 @@ struct DatumWriter
 	CompositeWriter *composite;
 	JsonWriter *json;
 	struct TextForm *text_form;
+	struct SpatialForm *spatial;
 };
 
 /* Reports a not-null violation for the named column or field. */

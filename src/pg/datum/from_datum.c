@@ -15,9 +15,12 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "pg/datum/embedding.h"
+#include "pg/datum/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
+#include "pg/datum/spatial_form.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
@@ -372,7 +375,7 @@ row_writer_declared_type(const LakeType *type, Oid type_oid)
 
 	/* row_writer_create reports types that do not match. */
 	if (!lake_type_is_nested(type) || base == JSONBOID ||
-		!typemap_is_readable(type, base, -1))
+		extension_type_is_embedding(type, base) || !typemap_is_readable(type, base, -1))
 		return type;
 	if (type->kind == LAKE_MAP)
 		base = getBaseType(typemap_element_oid(base));
@@ -418,7 +421,7 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	DatumWriter *writer = palloc0(sizeof *writer);
 	Oid			base = getBaseTypeAndTypmod(type_oid, &typmod);
 
-	if (!typemap_is_writable(type, type_oid, typmod))
+	if (!typemap_is_readable(type, type_oid, typmod))
 		throw_not_writable(type, type_oid, typmod, name);
 	if (GetDatabaseEncoding() == PG_SQL_ASCII &&
 		(type->kind == LAKE_STRING || type->kind == LAKE_VARIANT || lake_type_is_nested(type)))
@@ -431,6 +434,10 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	writer->name = pstrdup(name);
 	if (typemap_uses_text_form(type, base))
 		datum_writer_init_text_form(writer, base);
+	else if (extension_type_is_embedding(type, base))
+		datum_writer_init_embedding(writer, base);
+	else if (lake_type_is_spatial(type))
+		datum_writer_init_spatial(writer, base);
 	else if (base == JSONBOID)
 		datum_writer_init_json(writer);
 	else if (type->kind == LAKE_LIST || type->kind == LAKE_MAP)

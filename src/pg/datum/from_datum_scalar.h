@@ -15,7 +15,7 @@
 
 /*
  * Sets up a writer from the PostgreSQL base type to writer->type.  The pair
- * must satisfy typemap_is_writable().
+ * must satisfy typemap_is_readable().
  */
 extern void datum_writer_init_scalar(DatumWriter *writer, Oid base);
 

@@ -17,6 +17,7 @@
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
 #include "pg/datum/json_scalar.h"
+#include "pg/datum/spatial_form.h"
 #include "pg/datum/variant_from_jsonb.h"
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"
@@ -182,7 +183,10 @@ put_hex(const JsonWriter *writer, const JsonbValue *json, VectorBuilder *out)
 		!text_parse_hex(lake_arena_of(CurrentMemoryContext), text + 2,
 						len - 2, &bytes))
 		throw_text(writer, json);
-	writer_put_bytes(writer->name, writer->type, bytes, out);
+	if (lake_type_is_spatial(writer->type))
+		spatial_put_wkb(writer->name, bytes, out);
+	else
+		writer_put_bytes(writer->name, writer->type, bytes, out);
 }
 
 /* Parses a JSON string according to the lake type, and appends the value. */
@@ -220,6 +224,8 @@ put_string(const JsonWriter *writer, const JsonbValue *json,
 			break;
 		case LAKE_FIXED:
 		case LAKE_BINARY:
+		case LAKE_GEOMETRY:
+		case LAKE_GEOGRAPHY:
 			put_hex(writer, json, out);
 			break;
 		default:

@@ -10,6 +10,9 @@
 #include "utils/typcache.h"
 
 #include "pg/datum/coerce.h"
+#include "pg/datum/embedding.h"
+#include "pg/datum/extension_type.h"
+#include "pg/datum/spatial_form.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_datum_nested.h"
@@ -182,6 +185,10 @@ column_converter_create(MemoryContext context, const LakeType *type,
 	converter->builds_documents = base == JSONBOID || base == JSONOID;
 	if (typemap_uses_text_form(type, base))
 		converter_init_text_form(converter, base, typmod);
+	else if (extension_type_is_embedding(type, base))
+		converter_init_embedding(converter, base, typmod);
+	else if (extension_type_is_spatial(type, base))
+		converter_init_spatial(converter, base, typmod);
 	else if (base == JSONBOID)
 	{
 		converter->convert = json_rows;

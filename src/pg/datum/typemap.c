@@ -5,7 +5,7 @@
  * IMPORT FOREIGN SCHEMA uses.  conversions[] lists the other types that a
  * column can be declared with; narrowing conversions are checked for each
  * value.  lake_kinds[] is the reverse mapping, used to create lake tables.
- * All other types are stored as strings.
+ * All other types are stored as strings, except as extension_type.c decides.
  */
 #include "postgres.h"
 
@@ -21,6 +21,7 @@
 #include "utils/typcache.h"
 
 #include "base/decimal.h"
+#include "pg/datum/extension_type.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -144,7 +145,7 @@ array_element(const LakeType *type)
 static const char *
 scalar_declaration(LakeArena *arena, const LakeType *type, const char *suffix)
 {
-	const char *name = scalar_types[type->kind].name;
+	const char *name = type->is_interval ? "interval" : scalar_types[type->kind].name;
 
 	if (type->kind == LAKE_DECIMAL)
 		return lake_printf(arena, "%s(%d,%d)%s", name, type->precision,
@@ -172,6 +173,8 @@ typemap_default_type(const LakeType *type, int32 *typmod)
 	const LakeType *element = array_element(type);
 	Oid			scalar = typemap_scalar(element != NULL ? element : type, typmod);
 
+	if ((element != NULL ? element : type)->is_interval)
+		scalar = INTERVALOID;
 	if (element != NULL)
 		return get_array_type(scalar);
 	return !OidIsValid(scalar) && lake_type_is_nested(type) && is_json(type) ? JSONBOID : scalar;
@@ -228,7 +231,7 @@ typemap_array_element(const LakeType *list, Oid element_oid, int *dimensions)
 	*dimensions = 1;
 	if (holds_inner_list(base))
 		return element;
-	while (element->kind == LAKE_LIST)
+	while (element->kind == LAKE_LIST && !extension_type_is_embedding(element, base))
 	{
 		element = element->fields[0].type;
 		++*dimensions;
@@ -256,6 +259,8 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 	Oid			base = getBaseType(type_oid);
 
 	check_stack_depth();
+	if (extension_type_is_embedding(type, base) || extension_type_is_spatial(type, base))
+		return true;
 	if (lake_type_is_nested(type))
 	{
 		Oid			element = typemap_element_oid(base);
@@ -274,37 +279,15 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 
 /* ---- writing ---- */
 
-/* Is there a type that we cannot write at any depth of this one? */
-static bool
-is_unwritable(const LakeType *type)
-{
-	if (type->kind == LAKE_GEOMETRY || type->kind == LAKE_GEOGRAPHY ||
-		type->kind == LAKE_UNSUPPORTED)
-		return true;
-	for (int i = 0; i < type->field_count; i++)
-	{
-		if (is_unwritable(type->fields[i].type))
-			return true;
-	}
-	return false;
-}
-
 const LakeField *
 typemap_find_unwritable(const LakeSchema *schema)
 {
 	for (int i = 0; i < schema->field_count; i++)
 	{
-		if (is_unwritable(schema->fields[i].type))
+		if (!lake_type_is_supported(schema->fields[i].type))
 			return &schema->fields[i];
 	}
 	return NULL;
-}
-
-bool
-typemap_is_writable(const LakeType *type, Oid type_oid, int32 typmod)
-{
-	return typemap_is_readable(type, type_oid, typmod) &&
-		!is_unwritable(type);
 }
 
 /* The lake type used for each PostgreSQL type when creating a table */

@@ -23,22 +23,15 @@ extern const char *typemap_declaration(LakeArena *arena,
 extern Oid	typemap_default_type(const LakeType *type, int32 *typmod);
 
 /*
- * Can the lake type be read as this PostgreSQL type?
+ * Can the lake type be read as this PostgreSQL type, and written from it?
  *
  * A scalar can be read as its default type, or through an exact widening or
  * checked narrowing conversion.  A list can be read as an array, a struct as
  * a composite type, a map as an array of composites, and all three as jsonb.
  * The attributes of composite types are checked later, when the converter is
- * created.
+ * created.  See also extension_type.h.
  */
 extern bool typemap_is_readable(const LakeType *type, Oid type_oid,
-								int32 typmod);
-
-/*
- * Can this PostgreSQL type be written to the lake type?  This holds for every
- * readable pair that does not involve geometry or geography.
- */
-extern bool typemap_is_writable(const LakeType *type, Oid type_oid,
 								int32 typmod);
 
 /* Returns the first column whose lake type can never be written, or NULL. */

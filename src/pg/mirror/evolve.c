@@ -350,6 +350,22 @@ with_dimensions(const LakeType *wanted, const LakeType *stored)
 	return list;
 }
 
+/*
+ * Lets a column have a lake type of extension_type.h, unless its field is a string that holds cold
+ * rows or the text of some type.  Replacing that field would lose its values.
+ */
+static void
+use_extension_type(const TableChange *change, Column *column, bool has_cold_rows)
+{
+	const LakeTable *table = change->after.scope.table;
+	const LakeField *old = lake_schema_find_id(table->schema, column->id);
+
+	if (old == NULL || old->type->kind != LAKE_STRING ||
+		(!has_cold_rows && recorded_type_find(table, old->id) == NULL))
+		column_use_extension_type(&column->wanted, change->relid, column->attnum,
+								  format_has_spatial_types(table->format, table->format_version));
+}
+
 bool
 mirror_evolve(const Mirror *mirror)
 {
@@ -383,6 +399,7 @@ mirror_evolve(const Mirror *mirror)
 			column.id = definition->field->id;
 		else if (definition->key.field_id >= 0)
 			binding_check_unaltered(&change->after.scope, mirror->target, column.attnum);
+		use_extension_type(change, &column, has_cold_rows);
 		if (has_cold_rows && column.id != LAKE_NEW_FIELD)
 			column.wanted.type = with_dimensions(column.wanted.type, definition->field->type);
 		columns = lappend_copy(columns, column);

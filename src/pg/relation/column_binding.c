@@ -24,6 +24,7 @@
 #include "pg/config/option.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_format.h"
+#include "pg/datum/duration.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"
@@ -354,10 +355,13 @@ widen_inferred(const LakeField *field, Form_pg_attribute attribute)
 	Oid			oid = attribute->atttypid;
 	LakeField  *copy = palloc(sizeof *copy);
 
+	field = duration_field(field, field->type, oid);
 	*copy = *field;
+	if (field->type->duration_unit != 0)
+		return field;
 	if (oid == FLOAT8OID)
 		copy->type = &double_type;
-	else if (oid == INT8OID || oid == TEXTOID ||
+	else if (oid == INT8OID || oid == TEXTOID || oid == BYTEAOID ||
 			 (oid == NUMERICOID && typemap_decimal_scale(attribute->atttypmod) >= 0))
 		copy->type = declared_type(attribute);
 

@@ -25,6 +25,7 @@
 #include "pg/config/option.h"
 #include "pg/config/option_value.h"
 #include "pg/datum/domain_check.h"
+#include "pg/datum/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/text_form.h"
@@ -318,4 +319,21 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 		field.write_default = column_write_default(relid, attnum, field.type);
 	relation_close(rel, NoLock);
 	return field;
+}
+
+void
+column_use_extension_type(LakeField *field, Oid relid, AttrNumber attnum, bool allows_spatial)
+{
+	const LakeType *type;
+	Oid			type_oid;
+	int32		typmod;
+	Oid			collation;
+
+	get_atttypetypmodcoll(relid, attnum, &type_oid, &typmod, &collation);
+	type = extension_type_storage(type_oid, typmod, allows_spatial);
+	if (type == NULL ||
+		options_find_local(GetForeignColumnOptions(relid, attnum), "lake_type") != NULL)
+		return;
+	field->type = type;
+	field->write_default = NULL;
 }

@@ -18,6 +18,13 @@
 extern LakeField column_lake_field(Oid relid, AttrNumber attnum, const char *path,
 								   bool with_default);
 
+/*
+ * Gives the result of column_lake_field() for a table's column the lake type that
+ * extension_type_storage() chooses, if there is one and the column's options allow it.
+ */
+extern void column_use_extension_type(LakeField *field, Oid relid, AttrNumber attnum,
+									  bool allows_spatial);
+
 /* Can a column of a type have this value, which may be NULL, of the option lake_type? */
 extern bool column_allows_lake_type(Oid type_oid, const char *lake_type);
 

@@ -61,8 +61,11 @@
 static const KeyValue maintained[] = {{PROPERTY_MAINTENANCE, "true"}, {NULL}};
 
 LakeSchema *
-creation_make_schema(LakeArena *arena, Relation rel, bool with_defaults, bool checks_ids)
+creation_make_schema(LakeArena *arena, Relation rel, const TableFormat *format, int version,
+					 bool is_restored)
 {
+	bool		with_defaults = !is_restored && version >= format->field_defaults_since;
+	bool		allows_spatial = format_has_spatial_types(format, version);
 	TupleDesc	desc = RelationGetDescr(rel);
 	LakeSchema *schema = lake_alloc(arena, sizeof *schema);
 
@@ -79,7 +82,7 @@ creation_make_schema(LakeArena *arena, Relation rel, bool with_defaults, bool ch
 			continue;
 		options_get_column(RelationGetRelid(rel), attribute->attnum, &name,
 						   &id);
-		if (checks_ids && id >= 0 && id != schema->field_count + 1)
+		if (!is_restored && id >= 0 && id != schema->field_count + 1)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					errmsg("column \"%s\" of a new lake table cannot have field id %d",
@@ -88,6 +91,8 @@ creation_make_schema(LakeArena *arena, Relation rel, bool with_defaults, bool ch
 		schema->fields[schema->field_count++] =
 			column_lake_field(RelationGetRelid(rel), attribute->attnum,
 							  NameStr(attribute->attname), with_defaults);
+		column_use_extension_type(&schema->fields[schema->field_count - 1], RelationGetRelid(rel),
+								  attribute->attnum, allows_spatial);
 	}
 	return schema;
 }
@@ -422,9 +427,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
 	creation.schema =
-		creation_make_schema(arena, rel,
-							 creation.format_version >= file->catalog->format->field_defaults_since,
-							 true);
+		creation_make_schema(arena, rel, file->catalog->format, creation.format_version, false);
 	if (options->primary_key != NULL)
 		creation_add_identifiers(creation.schema, rel, options->primary_key);
 	add_properties(&creation, rel, options, file->catalog);

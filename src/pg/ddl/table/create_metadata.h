@@ -68,9 +68,12 @@ extern const char *create_new_table(Relation rel, const CreateRequest *request,
 extern const char *create_supplied_table(Relation rel, const CreateRequest *request,
 										 const SuppliedTable *supplied);
 
-/* Derives a lake schema from the stored columns, without field ids. */
-extern LakeSchema *creation_make_schema(LakeArena *arena, Relation rel, bool with_defaults,
-										bool checks_ids);
+/*
+ * Derives a lake schema for a format version from the stored columns, without field ids.  A restored
+ * table gets no defaults, and its columns may declare any ids.
+ */
+extern LakeSchema *creation_make_schema(LakeArena *arena, Relation rel, const TableFormat *format,
+										int version, bool is_restored);
 
 /* Makes the key's columns the identifier fields, whose ids will follow the column order. */
 extern void creation_add_identifiers(LakeSchema *schema, Relation rel, const char *primary_key);

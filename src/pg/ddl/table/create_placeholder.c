@@ -41,9 +41,10 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	LakeArena  *arena = lake_current_arena();
 	const TableFormat *format = catalog->format;
 	Relation	rel = table_open(relid, AccessShareLock);
+	const char *settings = options_find(GetForeignTable(relid)->options, OPTION_TABLE_SETTINGS);
 	TableCreation creation = {
 		.location = creation_default_location(catalog, placeholder_directory),
-		.schema = creation_make_schema(arena, rel, false, false),
+		.schema = creation_make_schema(arena, rel, format, table_settings_version(settings), true),
 		.uuid = options->table_uuid == NULL ? NULL : placeholder_uuid(options->table_uuid)
 	};
 	Placeholder result = {relid};
@@ -57,8 +58,7 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 		while (lake_schema_find_name(creation.schema, field->name) != field)
 			field->name = psprintf("%s_", field->name);
 	}
-	table_settings_apply(&creation,
-						 options_find(GetForeignTable(relid)->options, OPTION_TABLE_SETTINGS));
+	table_settings_apply(&creation, settings);
 	if (options->primary_key != NULL)
 		creation_add_identifiers(creation.schema, rel, options->primary_key);
 	creation_add_recorded_types(&creation, RelationGetDescr(rel));

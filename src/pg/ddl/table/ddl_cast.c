@@ -42,6 +42,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
+#include "pg/datum/extension_type.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/table/ddl_backfill.h"
 #include "pg/ddl/table/ddl_cast.h"
@@ -445,6 +446,10 @@ keeps_stored_values(TableChange *change, int index, Node *expression)
 	if (ddl_only_relabels(expression) && to != BPCHAROID && to != BPCHARARRAYOID &&
 		!typemap_uses_text_form(type, from) && !typemap_uses_text_form(type, to))
 		return true;
+
+	/* A cast to halfvec rounds. */
+	if (extension_type_is_embedding(type, to) && extension_type_of(to) == EXTENSION_HALFVEC)
+		return from == to;
 	while (type->kind == LAKE_LIST)
 		type = type->fields[0].type;
 	if (type->kind == LAKE_STRING || type->kind == LAKE_TIME || type->kind == LAKE_TIMESTAMP ||

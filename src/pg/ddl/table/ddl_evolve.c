@@ -284,15 +284,16 @@ ddl_evolve(TableChange *change, const Node *statement)
 	LakeField **fields = palloc_array(LakeField *, change->column_count);
 	TableEvolution evolution = {0};
 	bool		has_options = take_options(change, &evolution);
+	int			version;
 	bool		with_defaults;
 	List	   *targets = NIL;
 
 	pin_version(change->relid);
 	format_require_writable(table->format);
 	format_require(table->format, table->format->evolve != NULL, "schema evolution");
-	with_defaults = Max(table->format_version, evolution.format_version) >=
-		table->format->field_defaults_since;
-	evolution.schema = ddl_derive_schema(change, with_defaults, fields);
+	version = Max(table->format_version, evolution.format_version);
+	with_defaults = version >= table->format->field_defaults_since;
+	evolution.schema = ddl_derive_schema(change, version, fields);
 	for (int i = 0; i < change->column_count; i++)
 	{
 		Node	   *value = fields[i] == NULL ? NULL :

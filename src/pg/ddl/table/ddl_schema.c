@@ -12,6 +12,7 @@
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 
+#include "pg/datum/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_cast.h"
@@ -27,6 +28,7 @@ typedef struct StructEdit
 	TableChange *change;		/* the table, or a composite type within it */
 	const char *path;			/* of the struct, or NULL for the table */
 	bool		with_defaults;
+	bool		allows_spatial;
 	int			count;
 	LakeField  *fields;
 } StructEdit;
@@ -107,13 +109,46 @@ replace_field(const StructEdit *edit, int index, LakeField *field, const LakeFie
 	field->write_default = wanted->write_default;
 }
 
+/*
+ * Returns the field that a column would get if it were new.  Only a table's own columns get the
+ * lake types of extension_type.h.
+ */
+static LakeField
+new_field(const StructEdit *edit, int index, bool keeps_strings)
+{
+	Oid			relid = edit->change->relid;
+	LakeField	field = column_lake_field(relid, index + 1, column_path(edit, index),
+										  edit->with_defaults);
+
+	if (edit->path == NULL && !keeps_strings)
+		column_use_extension_type(&field, relid, index + 1, edit->allows_spatial);
+	return field;
+}
+
+/*
+ * Returns the field that a retyped column needs.  Without USING, a string stays one if it can, and
+ * so does a geometry that was declared as bytea.  Other engines may depend on their types.
+ */
+static LakeField
+retyped_field(const StructEdit *edit, int index, const LakeField *field)
+{
+	const ColumnDefinition *before = &edit->change->before.columns[index];
+	const ColumnDefinition *after = &edit->change->after.columns[index];
+	bool		is_plain = after->using_clause == NULL;
+	LakeField	wanted = new_field(edit, index, is_plain && field->type->kind == LAKE_STRING);
+
+	if (is_plain && getBaseType(before->type_oid) == BYTEAOID &&
+		extension_type_is_spatial(field->type, getBaseType(after->type_oid)))
+		wanted.type = field->type;
+	return wanted;
+}
+
 /* Gives a field the lake type of its retyped column. */
 static void
 change_type(const StructEdit *edit, int index, LakeField *field)
 {
 	const char *path = column_path(edit, index);
-	const LakeField wanted = column_lake_field(edit->change->relid, index + 1, path,
-											   edit->with_defaults);
+	const LakeField wanted = retyped_field(edit, index, field);
 	LakeField	promoted = *field;
 	bool		is_promotable = ddl_promote_field(&promoted, wanted.type) &&
 		(edit->table->after.scope.table->format->promotes_types ||
@@ -182,8 +217,7 @@ add_field(StructEdit *edit, int index)
 {
 	LakeField  *field = &edit->fields[edit->count++];
 
-	*field = column_lake_field(edit->change->relid, index + 1, column_path(edit, index),
-							   edit->with_defaults);
+	*field = new_field(edit, index, false);
 	field->required = false;
 	if (edit->path != NULL)
 		field->name = name_to_lake(edit->change->after.columns[index].key.attribute);
@@ -333,10 +367,15 @@ follow_composite(const TableChange *table, const LakeType *type, Oid type_oid,
 }
 
 LakeSchema *
-ddl_derive_schema(TableChange *change, bool with_defaults, LakeField **fields)
+ddl_derive_schema(TableChange *change, int format_version, LakeField **fields)
 {
 	const LakeSchema *old = change->after.scope.table->schema;
-	StructEdit	edit = {.table = change, .change = change, .with_defaults = with_defaults};
+	const TableFormat *format = change->after.scope.table->format;
+	StructEdit	edit = {
+		.table = change, .change = change,
+		.with_defaults = format_version >= format->field_defaults_since,
+		.allows_spatial = format_has_spatial_types(format, format_version)
+	};
 	LakeSchema *schema = palloc(sizeof *schema);
 
 	edit_fields(&edit, old->fields, old->field_count, fields);

@@ -10,13 +10,13 @@
  * After ddl_bind, returns the lake table's schema with the command's changes,
  * in the current memory context.  fields[i] is set to the field of column i + 1
  * in the result, or NULL.  No field becomes required, since rows must be checked
- * first.  with_defaults says whether the table can store write-defaults.
+ * first.  format_version is the one that the table has after the command.
  *
  * Calls ddl_choose_conversion() for each retyped column, and replaces its field if it
  * gets one.  Raises 0A000 for an impossible change of type, and 42701 for a
  * duplicate name.
  */
-extern LakeSchema *ddl_derive_schema(TableChange *change, bool with_defaults,
+extern LakeSchema *ddl_derive_schema(TableChange *change, int format_version,
 									 LakeField **fields);
 
 /* Widens a field to the wanted type.  Returns false, and spoils it, if that is impossible. */

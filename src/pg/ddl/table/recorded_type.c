@@ -20,6 +20,7 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
+#include "pg/datum/extension_type.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/table/recorded_type.h"
@@ -35,7 +36,7 @@ recorded_type_key(int32 field_id)
 	return psprintf(PROPERTY_TYPE, field_id);
 }
 
-/* Does the column contain a text form or a multidimensional array? */
+/* Does the column contain a text form, an extension's type or a multidimensional array? */
 static bool
 needs_record(const LakeType *type, Oid type_oid)
 {
@@ -43,6 +44,8 @@ needs_record(const LakeType *type, Oid type_oid)
 	Oid			element = typemap_element_oid(base);
 	TupleDesc	desc;
 
+	if (extension_type_is_embedding(type, base) || extension_type_is_spatial(type, base))
+		return true;
 	if (type->kind == LAKE_LIST && OidIsValid(element))
 		return type->fields[0].type->kind == LAKE_LIST ||
 			needs_record(type->fields[0].type, element);
@@ -161,7 +164,8 @@ recorded_type_declaration(const LakeTable *table, const LakeField *field, const 
 	TypeRequest request = {table, field};
 	ErrorData  *error;
 
-	if (field->type->kind != LAKE_STRING && !lake_type_is_nested(field->type))
+	if (field->type->kind != LAKE_STRING && !lake_type_is_nested(field->type) &&
+		!lake_type_is_spatial(field->type))
 		return NULL;
 	error = lake_try(resolve_type, &request);
 	if (error != NULL)

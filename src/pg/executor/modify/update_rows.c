@@ -526,7 +526,7 @@ can_change(const RowUpdater *updater, const LakeColumn *column)
 {
 	return column->field->id <= LAKE_MAX_USER_FIELD_ID && !column->field->is_generated &&
 		binding_field_index(updater->schema, column->field->id) >= 0 &&
-		typemap_is_writable(column->field->type, column->type_oid,
+		typemap_is_readable(column->field->type, column->type_oid,
 							column->typmod) &&
 		row_writer_declared_type(column->field->type, column->type_oid) != NULL;
 }

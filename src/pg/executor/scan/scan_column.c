@@ -192,6 +192,8 @@ placeholder_input(Oid type)
 static bool
 has_placeholder(const ScanColumn *column, Oid type)
 {
+	if (column->converter->embedding != NULL)
+		return false;
 	return column->converter->text_form == NULL || placeholder_input(type) != NULL ||
 		type_is_enum(type) || OidIsValid(typemap_element_oid(type)) ||
 		(type < FirstGenbkiObjectId && get_typlen(type) > 0);

@@ -18,6 +18,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/datum/extension_type.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_backfill.h"
@@ -61,6 +62,11 @@ cast_keeps_values(const ColumnDefinition *before, const ColumnDefinition *after)
 
 	/* The lake does not store the padding of char(n). */
 	if ((from == BPCHAROID || from == BPCHARARRAYOID) && old_typmod != typmod)
+		return false;
+
+	/* A geometry that gives up its SRID becomes a string. */
+	if (extension_type_storage(from, old_typmod, true) != NULL &&
+		extension_type_storage(to, typmod, true) == NULL)
 		return false;
 	if (from != to && !is_text_to_text)
 		return false;

@@ -313,25 +313,33 @@ half_float_becomes_float(LakeArena *arena)
 
 	CHECK_INT(primitive(arena, element)->layout, VECTOR_F32);
 	element.length = 3;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "logical type FLOAT16",
-				 primitive(arena, element));
+	CHECK_INT(primitive(arena, element)->layout, VECTOR_BYTES);
 }
 
 static void
-rejects_annotations_on_wrong_types(LakeArena *arena)
+unknown_annotations_are_set_aside(LakeArena *arena)
 {
 	BuildElement element = {.physical = PARQUET_INT64, .converted = DATE};
 
-	CHECK_THROWS(LAKE_ERROR_CORRUPT,
-				 "DATE, which is invalid for physical type INT64",
-				 primitive(arena, element));
+	CHECK_INT(primitive(arena, element)->logical, PARQUET_LOGICAL_UNRECOGNIZED);
 	element.converted = UINT_32;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "logical type INTEGER",
-				 primitive(arena, element));
+	CHECK_INT(primitive(arena, element)->logical, PARQUET_LOGICAL_UNRECOGNIZED);
 	element.physical = PARQUET_INT32;
 	element.converted = TIMESTAMP_MILLIS;
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "logical type TIMESTAMP",
-				 primitive(arena, element));
+	CHECK_INT(primitive(arena, element)->logical, PARQUET_LOGICAL_UNRECOGNIZED);
+
+	/* The legacy annotation stands in for an unknown one. */
+	element.logical = 99;
+	CHECK_INT(primitive(arena, element)->logical, PARQUET_LOGICAL_UNRECOGNIZED);
+	element.converted = DATE;
+	CHECK_INT(primitive(arena, element)->logical, PARQUET_LOGICAL_DATE);
+}
+
+static void
+rejects_invalid_decimals(LakeArena *arena)
+{
+	BuildElement element = {.physical = PARQUET_INT32};
+
 	element.converted = DECIMAL;
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "precision 0",
 				 primitive(arena, element));
@@ -420,19 +428,19 @@ field_ids_are_noticed_at_any_depth(LakeArena *arena)
 }
 
 static void
-unknown_time_unit_is_rejected(LakeArena *arena)
+unknown_time_unit_is_set_aside(LakeArena *arena)
 {
 	/* logicalType { TIMESTAMP { unit { member 4 {} } } } */
 	static const uint8_t data[] = {0xac, 0x8c, 0x2c, 0x4c, 0, 0, 0, 0, 0};
 	ByteCursor	cursor = {data, data + sizeof data, "schema element"};
 	SchemaElement element = {0};
 
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "time unit 4",
-				 parquet_element_read(arena, &cursor, &element));
+	parquet_element_read(arena, &cursor, &element);
+	CHECK_INT(element.logical, PARQUET_LOGICAL_UNRECOGNIZED);
 }
 
 static const UnitTest tests[] = {
-	UNIT(unknown_time_unit_is_rejected),
+	UNIT(unknown_time_unit_is_set_aside),
 	UNIT(three_level_list_has_its_element_as_child),
 	UNIT(repeated_primitive_in_list_is_the_element),
 	UNIT(repeated_group_of_several_fields_is_the_element),
@@ -447,7 +455,8 @@ static const UnitTest tests[] = {
 	UNIT(converted_types_are_understood),
 	UNIT(logical_type_overrides_converted_type),
 	UNIT(half_float_becomes_float),
-	UNIT(rejects_annotations_on_wrong_types),
+	UNIT(unknown_annotations_are_set_aside),
+	UNIT(rejects_invalid_decimals),
 	UNIT(rejects_malformed_schema_trees),
 	UNIT(nesting_is_limited),
 	UNIT(field_ids_are_noticed_at_any_depth)

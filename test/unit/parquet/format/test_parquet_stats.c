@@ -23,6 +23,7 @@ typedef struct Case
 	BuildElement column;
 	BuildChunk	chunk;
 	bool		unordered;		/* no column orders */
+	bool		total_order;
 	const char *created_by;
 } Case;
 
@@ -46,6 +47,7 @@ statistics_of(LakeArena *arena, Case test)
 	file.group_count = 1;
 	file.rows = rows;
 	file.ordered = !test.unordered;
+	file.total_order = test.total_order;
 	file.created_by = test.created_by;
 	build_begin(&out, arena);
 	parquet = parquet_file_open(arena, build_finish(&out, &file));
@@ -326,7 +328,34 @@ out_of_range_null_count_is_ignored(LakeArena *arena)
 	CHECK_INT(statistics_of(arena, test).null_count, 0);
 }
 
+static void
+total_order_applies_only_to_floats(LakeArena *arena)
+{
+	double		bounds[] = {-5, 7};
+	Case		test = {.column.physical = PARQUET_DOUBLE, .total_order = true};
+
+	test.chunk.min = BYTES_OF(bounds[0]);
+	test.chunk.max = BYTES_OF(bounds[1]);
+	CHECK(statistics_of(arena, test).has_max);
+	test.column.physical = PARQUET_INT64;
+	CHECK(!statistics_of(arena, test).has_max);
+}
+
+static void
+unknown_annotations_have_no_bounds(LakeArena *arena)
+{
+	Case		test = {.column.physical = PARQUET_BYTE_ARRAY};
+
+	test.chunk.min = TEXT("a");
+	test.chunk.max = TEXT("b");
+	CHECK(statistics_of(arena, test).has_max);
+	test.column.logical = 99;
+	CHECK(!statistics_of(arena, test).has_max);
+}
+
 static const UnitTest tests[] = {
+	UNIT(total_order_applies_only_to_floats),
+	UNIT(unknown_annotations_have_no_bounds),
 	UNIT(bounds_require_a_column_order),
 	UNIT(deprecated_bounds_are_used_for_signed_numbers),
 	UNIT(deprecated_bounds_are_ignored_for_text),

@@ -2,10 +2,13 @@
  * Tests for the Parquet column writer: when it uses a dictionary, where it
  * ends pages and row groups, and how much memory it holds.
  */
+#include <math.h>
+
 #include "codec/codec.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
+#include "parquet/format/thrift.h"
 #include "parquet/read/footer.h"
 #include "parquet/read/page.h"
 #include "parquet/read/parquet_reader.h"
@@ -597,7 +600,28 @@ the_integer_mode_is_used_only_if_smaller(LakeArena *arena)
 		  zstd_size(arena, values, count, 3));
 }
 
+static void
+statistics_count_nans(LakeArena *arena)
+{
+	const double values[] = {1, (double) NAN, 2, (double) NAN, (double) NAN};
+	Sample	   *file = begin_file(arena, PARQUET_DOUBLE, VECTOR_F64);
+	ThriftField field = {0};
+	LakeBytes	statistics;
+	ByteCursor	cursor;
+
+	file->options.page_rows = 2;
+	write_values(file, values, (const uint8_t[]) {0, 0, 0, 1, 0}, 5);
+	end_file(file);
+	statistics = file->file->row_groups[0].chunks[0].statistics;
+	cursor_init(&cursor, statistics.data, statistics.len, "statistics");
+	while (thrift_next(&cursor, &field) && field.id != 9)
+		thrift_skip(&cursor, &field);
+	CHECK_INT(field.id, 9);
+	CHECK_INT(thrift_i64(&cursor, &field), 2);
+}
+
 static const UnitTest tests[] = {
+	UNIT(statistics_count_nans),
 	UNIT(few_distinct_values_use_a_dictionary),
 	UNIT(a_constant_column_takes_little_space),
 	UNIT(unique_values_are_plain),
