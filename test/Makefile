@@ -13,7 +13,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 
 .PHONY: demo demo-shell test-deps test coverage $(SUITE_TARGETS) check-installed check-versions \
 	production-deps assertion-deps check-assertions check-small check-cloud \
-	check-engines check-clients check-tools check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint lint-deps lint-new indent-deps indent check-indent typedefs
+	check-engines check-clients check-types check-tools check-hudi-versions check-update interop soak soak-mirrors soak-delta soak-sessions soak-recovery bench fuzz lint lint-deps lint-new indent-deps indent check-indent typedefs
 
 # The checks before a release, and the fuzzers with their time limits, need the optimized build.
 interop check-arm64 check-fuzz: export OPTIMIZE ?= 1
@@ -78,6 +78,9 @@ check-engines: test-deps
 
 check-clients: test-deps
 	@test/interop/clients.sh
+
+check-types: test-deps
+	@test/interop/types.sh $(TESTS)
 
 check-tools: test-deps
 	@test/interop/tools.sh

@@ -26,6 +26,7 @@ import commits
 import compaction
 import delta
 import documents
+import embeddings
 import export
 import history
 import hudi_scans
@@ -65,7 +66,8 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "round_trips", "simulated_s3", "live_schema",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
-                         "skipping", "column_types", "transparent", "documents", "loops", *UNDO_PARTS]
+                         "skipping", "column_types", "transparent", "documents", "loops",
+                         "embeddings", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -610,6 +612,10 @@ def bench_loops(server, _):
     loops.measure(server)
 
 
+def bench_embeddings(server, _):
+    embeddings.measure(server)
+
+
 def bench_documents(server, _):
     documents.measure(server)
 
@@ -684,7 +690,7 @@ def main():
                      "skipping", "column_types",
                      "round_trips", "simulated_s3", "live_schema",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
-                     "sessions", "loops", *UNDO_PARTS}:
+                     "sessions", "loops", "embeddings", *UNDO_PARTS}:
         write_data()
         write_sorted()
         create_tables()

@@ -11,6 +11,7 @@ export LAKE_ASSERTIONS=0
 . test/support/cluster.sh
 . test/interop/engines.sh
 . test/support/deltalake.sh
+. test/support/extensions.sh
 . test/interop/hudi_python.sh
 export POSTGRESQL_JAR SPARK_HUDI_JAR DELTALAKE_PYTHON HUDI_PYTHON
 retry "$ENGINES_PYTHON" -m pip install --quiet fastavro==1.16.0
@@ -47,6 +48,7 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 
 installation_create
+[[ " ${*:-embeddings} " != *" embeddings "* ]] || pgvector_install
 BENCH_DIR=${BENCH_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-bench}
 mkdir -p "$BENCH_DIR"
 # The reference REST server connects over TCP.

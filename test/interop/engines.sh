@@ -18,8 +18,6 @@ SPARK_ICEBERG_ARTIFACT=iceberg-spark-runtime-3.5_2.12
 # Hudi 1.0 writes table version 8, like the archives in test/data.  hudi_writes.sh runs others.
 HUDI_VERSION=1.0.2
 SPARK_HUDI_ARTIFACT=hudi-spark3.5-bundle_2.12
-PYICEBERG_VERSION=0.12.0
-DUCKDB_VERSION=2.0.1
 JDBC_VERSION=42.7.15
 
 # Spark 3.5 supports Java only up to 17, and Spark 4.1 up to 21.  Their Hadoop calls

@@ -6,6 +6,8 @@ CACHE_HOME=${XDG_CACHE_HOME:-$HOME/.cache}
 DELTALAKE=deltalake==1.8.0
 PSYCOPG2=psycopg2-binary==2.9.13
 PYARROW=pyarrow==27.0.0
+PYICEBERG_VERSION=0.12.0
+DUCKDB_VERSION=2.0.1
 # Later versions of dbt require a parser that is not on PyPI: its installer fetches it from GitHub.
 DBT=(dbt-core==1.12.0 dbt-core-experimental-parser==2.0.0a4 dbt-postgres==1.11.0)
 
