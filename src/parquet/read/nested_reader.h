@@ -22,14 +22,4 @@ extern void leaf_read_levels(LeafReader *leaf, uint32_t rows);
 /* Throws CORRUPT if levels remain after the row group's last row was read. */
 extern void leaf_check_end(const LeafReader *leaf);
 
-/*
- * Assembles the vector of a nested top-level field.  leaves holds the field's
- * leaf readers, each of which must have just read "rows" rows with
- * leaf_read_levels().  The result is allocated in arena but can point into
- * the leaves' buffers.  Throws CORRUPT for inconsistent levels, and
- * UNSUPPORTED for a list or map with no leaves.
- */
-extern LakeVector *nested_build(LakeArena *arena, const ParquetNode *node,
-								LeafReader *leaves, uint32_t rows);
-
 #endif							/* LAKE_NESTED_READER_H */

@@ -8,7 +8,7 @@
 
 #include "parquet/format/column_values.h"
 #include "parquet/format/parquet.h"
-#include "parquet/read/nested_reader.h"
+#include "parquet/read/nested_vectors.h"
 #include "runtime/interrupts.h"
 
 /* Levels that are assembled between two checks for interrupts */

@@ -8,6 +8,7 @@
 #include "parquet/format/file_metadata.h"
 #include "parquet/read/column_reader.h"
 #include "parquet/read/nested_reader.h"
+#include "parquet/read/nested_vectors.h"
 #include "parquet/read/page.h"
 #include "parquet/read/page_index.h"
 #include "parquet/read/parquet_reader.h"
