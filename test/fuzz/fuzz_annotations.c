@@ -1,8 +1,8 @@
 /*
  * Fuzzer for the parsers of what other programs add to Parquet's types.
  *
- * Input: a byte that selects the parser, followed by an Arrow schema, a geometry in WKB, or a string.
- * The string serves as GeoParquet's metadata and as the parameters of a geometry.
+ * Input: a byte that selects the parser, followed by an Arrow schema, a geometry in WKB, or a
+ * string.  The string serves as GeoParquet's metadata and as the parameters of a geometry.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +19,10 @@ static void
 run_arrow_schema(LakeBytes input)
 {
 	ParquetField leaf = {.name = "d", .physical = PARQUET_INT64};
-	ParquetField *children[] = {&leaf, &leaf};
-	ParquetField list = {.name = "l", .shape = PARQUET_LIST, .child_count = 1, .children = children};
-	ParquetField map = {.name = "m", .shape = PARQUET_MAP, .child_count = 2, .children = children};
-	ParquetField row = {.name = "s", .shape = PARQUET_STRUCT, .child_count = 1, .children = children};
+	ParquetField *parts[] = {&leaf, &leaf};
+	ParquetField list = {.name = "l", .shape = PARQUET_LIST, .child_count = 1, .children = parts};
+	ParquetField map = {.name = "m", .shape = PARQUET_MAP, .child_count = 2, .children = parts};
+	ParquetField row = {.name = "s", .shape = PARQUET_STRUCT, .child_count = 1, .children = parts};
 
 	arrow_schema_apply(input, (ParquetField *[]) {&leaf, &list, &map, &row}, 4);
 	if (leaf.duration_unit != 0 && 1'000'000'000 % leaf.duration_unit != 0)

@@ -34,7 +34,7 @@ LAYERS = """
     catalogs catalogs/aws catalogs/rest catalogs/unity
     pg/testing pg/util
     pg/config | pg/stats
-    pg/datum
+    pg/datum/adapters pg/datum
     pg/csv_json
     pg/catalog
     pg/relation

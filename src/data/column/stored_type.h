@@ -11,8 +11,8 @@
 extern LakeType stored_type_of(const ParquetField *field);
 
 /*
- * Likewise for an inferred column.  Its timestamps are in microseconds, and it can be an interval or
- * have a spatial type, whose parameters are borrowed.
+ * Likewise for an inferred column.  Its timestamps are in microseconds, and it can be an interval
+ * or have a spatial type, whose parameters are borrowed.
  */
 extern LakeType stored_type_of_column(const ParquetField *field);
 

@@ -174,7 +174,8 @@ void
 arrow_schema_apply(LakeBytes message, ParquetField *const *fields, int count)
 {
 	/* Before Arrow 0.15, no marker preceded the length. */
-	size_t		prefix = OFFSET_SIZE * (load(message, 0, OFFSET_SIZE) == CONTINUATION_MARKER ? 2 : 1);
+	bool		has_marker = load(message, 0, OFFSET_SIZE) == CONTINUATION_MARKER;
+	size_t		prefix = has_marker ? 2 * OFFSET_SIZE : OFFSET_SIZE;
 	LakeBytes	buffer;
 	Position	root;
 

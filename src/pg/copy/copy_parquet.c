@@ -19,7 +19,7 @@
 #include "pg/config/guc.h"
 #include "pg/copy/copy_parquet.h"
 #include "pg/csv_json/column_names.h"
-#include "pg/datum/duration.h"
+#include "pg/datum/adapters/duration.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"

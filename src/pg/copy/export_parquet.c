@@ -9,7 +9,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/copy/export_parquet.h"
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"

@@ -21,8 +21,6 @@ typedef struct JsonConverter JsonConverter;
 typedef struct ArrayConverter ArrayConverter;
 typedef struct RowConverter RowConverter;
 typedef struct TextForm TextForm;
-typedef struct EmbeddingConverter EmbeddingConverter;
-typedef struct SpatialForm SpatialForm;
 
 /*
  * Convert count selected rows, allocating in context.  nulls[] is already set.
@@ -70,9 +68,11 @@ struct ColumnConverter
 	ArrayConverter *array;
 	RowConverter *row;
 	JsonConverter *json;
-	EmbeddingConverter *embedding;
+	struct EmbeddingForm *embedding;
 	TextForm   *text_form;
-	SpatialForm *spatial;		/* comes with a text_form */
+	/* A geometry also has a text_form, and its function to parse the text. */
+	struct SpatialForm *spatial;
+	MakeDatum	parse;
 };
 
 /*

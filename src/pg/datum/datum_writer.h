@@ -33,6 +33,7 @@ struct DatumWriter
 	CompositeWriter *composite;
 	JsonWriter *json;
 	struct TextForm *text_form;
+	struct EmbeddingForm *embedding;
 	struct SpatialForm *spatial;
 };
 

@@ -15,12 +15,12 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-#include "pg/datum/embedding.h"
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/embedding.h"
+#include "pg/datum/adapters/extension_type.h"
+#include "pg/datum/adapters/spatial_form.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
-#include "pg/datum/spatial_form.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
@@ -335,6 +335,44 @@ datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 										 array->element_oid, typmod,
 										 writer->name);
 	writer->write = write_array;
+}
+
+/* ---- embeddings and geometries ---- */
+
+static void
+write_embedding(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	embedding_put(writer->embedding, datum, out);
+}
+
+static void
+datum_writer_init_embedding(DatumWriter *writer, Oid base)
+{
+	writer->embedding = embedding_form_create(writer->type, base, -1, writer->name);
+	writer->write = write_embedding;
+}
+
+static void
+write_spatial(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	spatial_put(writer->spatial, datum, out);
+}
+
+static void
+write_wkb(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	const bytea *value = DatumGetByteaPP(datum);
+	LakeBytes	bytes = {(const uint8 *) VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value)};
+
+	spatial_put_wkb(writer->name, bytes, out);
+}
+
+static void
+datum_writer_init_spatial(DatumWriter *writer, Oid base)
+{
+	if (base != BYTEAOID)
+		writer->spatial = spatial_form_create(writer->type, base, writer->name);
+	writer->write = base == BYTEAOID ? write_wkb : write_spatial;
 }
 
 /* ---- the part of a lake type that a column declares ---- */

@@ -14,10 +14,10 @@
 #include "utils/float.h"
 
 #include "base/text.h"
+#include "pg/datum/adapters/spatial_form.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
 #include "pg/datum/json_scalar.h"
-#include "pg/datum/spatial_form.h"
 #include "pg/datum/variant_from_jsonb.h"
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"

@@ -5,14 +5,15 @@
 
 #include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "pg/datum/adapters/embedding.h"
+#include "pg/datum/adapters/extension_type.h"
+#include "pg/datum/adapters/spatial_form.h"
 #include "pg/datum/coerce.h"
-#include "pg/datum/embedding.h"
-#include "pg/datum/extension_type.h"
-#include "pg/datum/spatial_form.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_datum_nested.h"
@@ -39,6 +40,48 @@ json_rows(ColumnConverter *converter, const LakeVector *vector,
 		if (!converter_charge_row(converter, values[i], i))
 			break;
 	}
+}
+
+/* ConvertRows function for pgvector's types. */
+static void
+embedding_rows(ColumnConverter *converter, const LakeVector *vector, const uint32 *selection,
+			   uint32 count, MemoryContext context, Datum *values, const bool *nulls)
+{
+	for (uint32 i = 0; i < count; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		values[i] = nulls[i] ? 0 :
+			embedding_from_list(converter->embedding, vector, selection[i], context);
+		if (!converter_charge_row(converter, values[i], i))
+			break;
+	}
+}
+
+static void
+converter_init_embedding(ColumnConverter *converter, Oid base, int32 typmod)
+{
+	converter->embedding =
+		embedding_form_create(converter->type, base, typmod, converter->column_name);
+	converter->convert = embedding_rows;
+}
+
+/* MakeDatum function for PostGIS's types. */
+static Datum
+spatial_make(const ColumnConverter *converter, const void *bytes)
+{
+	LakeBytes	text = spatial_to_text(converter->spatial, *(const LakeBytes *) bytes);
+
+	return converter->parse(converter, &text);
+}
+
+static void
+converter_init_spatial(ColumnConverter *converter, Oid base, int32 typmod)
+{
+	converter->spatial = spatial_form_create(converter->type, base, converter->column_name);
+	converter_init_text_form(converter, base, typmod);
+	converter->parse = converter->make;
+	converter->make = spatial_make;
+	converter->convert = converter_make_rows;
 }
 
 /* Raises an error unless the lake type can be read as the column's type. */

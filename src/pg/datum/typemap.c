@@ -21,7 +21,7 @@
 #include "utils/typcache.h"
 
 #include "base/decimal.h"
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"

@@ -24,7 +24,7 @@
 #include "pg/config/option.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/text_format.h"
-#include "pg/datum/duration.h"
+#include "pg/datum/adapters/duration.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/replica.h"

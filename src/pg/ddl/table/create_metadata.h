@@ -69,8 +69,8 @@ extern const char *create_supplied_table(Relation rel, const CreateRequest *requ
 										 const SuppliedTable *supplied);
 
 /*
- * Derives a lake schema for a format version from the stored columns, without field ids.  A restored
- * table gets no defaults, and its columns may declare any ids.
+ * Derives a lake schema for a format version from the stored columns, without field ids.  A
+ * restored table gets no defaults, and its columns may declare any ids.
  */
 extern LakeSchema *creation_make_schema(LakeArena *arena, Relation rel, const TableFormat *format,
 										int version, bool is_restored);

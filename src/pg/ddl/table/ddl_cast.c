@@ -42,7 +42,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/table/ddl_backfill.h"
 #include "pg/ddl/table/ddl_cast.h"

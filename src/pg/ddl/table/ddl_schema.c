@@ -12,7 +12,7 @@
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_cast.h"

@@ -18,7 +18,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/datum/typemap.h"
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_backfill.h"

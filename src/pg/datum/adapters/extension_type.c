@@ -14,7 +14,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "types/spatial.h"

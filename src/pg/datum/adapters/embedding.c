@@ -10,11 +10,10 @@
 
 #include <math.h>
 
-#include "miscadmin.h"
 #include "utils/builtins.h"
 
-#include "pg/datum/embedding.h"
-#include "pg/datum/extension_type.h"
+#include "pg/datum/adapters/embedding.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/util/runtime_pg.h"
 
 #define MAX_DIMENSIONS	16000
@@ -36,12 +35,25 @@ typedef struct Embedding
 	char		elements[];		/* floats of 32 or 16 bits */
 } Embedding;
 
-struct EmbeddingConverter
+struct EmbeddingForm
 {
+	const char *name;
 	Oid			base;
 	int32		typmod;			/* the number of dimensions, or -1 */
 	bool		is_half;
+	bool		is_double;		/* are the list's elements? */
 };
+
+EmbeddingForm *
+embedding_form_create(const LakeType *type, Oid base, int32 typmod, const char *name)
+{
+	EmbeddingForm *form = palloc(sizeof *form);
+
+	*form = (EmbeddingForm) {name, base, typmod};
+	form->is_half = extension_type_of(base) == EXTENSION_HALFVEC;
+	form->is_double = type->fields[0].type->kind == LAKE_DOUBLE;
+	return form;
+}
 
 /* ---- elements ---- */
 
@@ -58,7 +70,8 @@ float_bits(float value)
 static inline float
 half_to_float(uint16 half)
 {
-	uint32		bits = (uint32) (half & HALF_SIGN) << 16 | (uint32) (half & ~HALF_SIGN) << HALF_SHIFT;
+	uint32		bits = (uint32) (half & HALF_SIGN) << 16 |
+		(uint32) (half & ~HALF_SIGN) << HALF_SHIFT;
 	float		value;
 
 	memcpy(&value, &bits, sizeof value);
@@ -108,47 +121,44 @@ store_floats(const float *restrict values, int count, float *restrict out)
 /* ---- reading ---- */
 
 [[noreturn]] static void
-throw_bad_list(const ColumnConverter *converter, int sqlstate, const char *detail)
+throw_bad_list(const EmbeddingForm *form, int sqlstate, const char *detail)
 {
-	const EmbeddingConverter *target = converter->embedding;
-	bool		is_double = converter->type->fields[0].type->kind == LAKE_DOUBLE;
-
 	ereport(ERROR,
 			errcode(sqlstate),
 			errmsg("a list in column \"%s\" cannot be represented in type %s",
-				   converter->column_name, format_type_with_typemod(target->base, target->typmod)),
+				   form->name, format_type_with_typemod(form->base, form->typmod)),
 			errdetail_internal("%s", detail),
 			errhint("Declare the column as %s, and cast its values.",
-					is_double ? "double precision[]" : "real[]"));
+					form->is_double ? "double precision[]" : "real[]"));
 }
 
 /* Stores one element of any encoding, or reports why it does not fit. */
 static void
-store_element(const ColumnConverter *converter, const LakeVector *elements, uint32 row,
+store_element(const EmbeddingForm *form, const LakeVector *elements, uint32 row,
 			  Embedding *out, int index)
 {
 	double		value;
 	bool		is_exact;
 
 	if (vector_is_null(elements, row))
-		throw_bad_list(converter, ERRCODE_NULL_VALUE_NOT_ALLOWED, "It has a null element.");
+		throw_bad_list(form, ERRCODE_NULL_VALUE_NOT_ALLOWED, "It has a null element.");
 	value = elements->layout == VECTOR_F32 ? *(const float *) vector_value(elements, row) :
 		*(const double *) vector_value(elements, row);
 	if (!isfinite(value))
-		throw_bad_list(converter, ERRCODE_DATA_EXCEPTION, "It has an infinite element or a NaN.");
+		throw_bad_list(form, ERRCODE_DATA_EXCEPTION, "It has an infinite element or a NaN.");
 	is_exact = (float) value == value;
-	if (converter->embedding->is_half)
+	if (form->is_half)
 		is_exact &= store_half((float) value, (uint16 *) out->elements + index);
 	else
 		((float *) out->elements)[index] = (float) value;
 	if (!is_exact)
-		throw_bad_list(converter, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
+		throw_bad_list(form, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
 					   "An element would have to be rounded.");
 }
 
 /* Stores plain floats without a branch for each.  Returns false for anything else. */
 static bool
-try_store_all(const ColumnConverter *converter, const LakeVector *elements, uint32 first,
+try_store_all(const EmbeddingForm *form, const LakeVector *elements, uint32 first,
 			  Embedding *out)
 {
 	int			count = out->dimensions;
@@ -159,95 +169,53 @@ try_store_all(const ColumnConverter *converter, const LakeVector *elements, uint
 		(elements->nulls != NULL && memchr(elements->nulls + first, 1, count) != NULL))
 		return false;
 	values = (const float *) elements->values + first;
-	if (!converter->embedding->is_half)
+	if (!form->is_half)
 		return store_floats(values, count, (float *) out->elements);
 	for (int i = 0; i < count; i++)
 		fits &= store_half(values[i], (uint16 *) out->elements + i);
 	return fits;
 }
 
-static Datum
-make_embedding(const ColumnConverter *converter, const LakeVector *list, uint32 row,
-			   MemoryContext context)
+Datum
+embedding_from_list(const EmbeddingForm *form, const LakeVector *list, uint32 row,
+					MemoryContext context)
 {
-	const EmbeddingConverter *target = converter->embedding;
 	uint32		first = list->offsets[row];
 	uint32		count = list->offsets[row + 1] - first;
-	Size		size = sizeof(Embedding) + count * (target->is_half ? sizeof(uint16) : sizeof(float));
+	Size		size = sizeof(Embedding) + count * (form->is_half ? sizeof(uint16) : sizeof(float));
 	Embedding  *out;
 
-	if (count == 0 || count > MAX_DIMENSIONS || (target->typmod >= 0 && count != target->typmod))
-		throw_bad_list(converter, ERRCODE_DATA_EXCEPTION, "It has the wrong number of elements.");
+	if (count == 0 || count > MAX_DIMENSIONS || (form->typmod >= 0 && count != form->typmod))
+		throw_bad_list(form, ERRCODE_DATA_EXCEPTION, "It has the wrong number of elements.");
 	out = MemoryContextAlloc(context, size);
 	*out = (Embedding) {.dimensions = (int16) count};
 	SET_VARSIZE(out, size);
-	if (!try_store_all(converter, list->children[0], first, out))
+	if (!try_store_all(form, list->children[0], first, out))
 	{
 		for (uint32 i = 0; i < count; i++)
-			store_element(converter, list->children[0], first + i, out, (int) i);
+			store_element(form, list->children[0], first + i, out, (int) i);
 	}
 	return PointerGetDatum(out);
 }
 
-/* ConvertRows function */
-static void
-embedding_rows(ColumnConverter *converter, const LakeVector *vector, const uint32 *selection,
-			   uint32 count, MemoryContext context, Datum *values, const bool *nulls)
-{
-	for (uint32 i = 0; i < count; i++)
-	{
-		CHECK_FOR_INTERRUPTS();
-		values[i] = nulls[i] ? 0 : make_embedding(converter, vector, selection[i], context);
-		if (!converter_charge_row(converter, values[i], i))
-			break;
-	}
-}
-
-void
-converter_init_embedding(ColumnConverter *converter, Oid base, int32 typmod)
-{
-	converter->embedding = palloc(sizeof(EmbeddingConverter));
-	*converter->embedding =
-		(EmbeddingConverter) {base, typmod, extension_type_of(base) == EXTENSION_HALFVEC};
-	converter->convert = embedding_rows;
-}
-
 /* ---- writing ---- */
 
-static pg_attribute_always_inline void
-write_elements(const DatumWriter *writer, Datum datum, VectorBuilder *out, bool is_half)
+void
+embedding_put(const EmbeddingForm *form, Datum datum, VectorBuilder *out)
 {
 	const Embedding *embedding = (const Embedding *) PG_DETOAST_DATUM(datum);
-	bool		is_double = writer->type->fields[0].type->kind == LAKE_DOUBLE;
 	VectorBuilder *elements = vector_child(out, 0);
 
 	vector_append_list(out, (uint32) embedding->dimensions);
 	for (int i = 0; i < embedding->dimensions; i++)
 	{
-		float		value = is_half ? half_to_float(((const uint16 *) embedding->elements)[i]) :
+		float		value = form->is_half ?
+			half_to_float(((const uint16 *) embedding->elements)[i]) :
 			((const float *) embedding->elements)[i];
 
-		if (is_double)
+		if (form->is_double)
 			vector_append_f64(elements, value);
 		else
 			vector_append_f32(elements, value);
 	}
-}
-
-static void
-write_vector(const DatumWriter *writer, Datum datum, VectorBuilder *out)
-{
-	write_elements(writer, datum, out, false);
-}
-
-static void
-write_halfvec(const DatumWriter *writer, Datum datum, VectorBuilder *out)
-{
-	write_elements(writer, datum, out, true);
-}
-
-void
-datum_writer_init_embedding(DatumWriter *writer, Oid base)
-{
-	writer->write = extension_type_of(base) == EXTENSION_HALFVEC ? write_halfvec : write_vector;
 }

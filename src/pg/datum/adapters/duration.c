@@ -9,7 +9,7 @@
 #include "parser/parse_coerce.h"
 #include "utils/lsyscache.h"
 
-#include "pg/datum/duration.h"
+#include "pg/datum/adapters/duration.h"
 
 /* Looks through lists. */
 static const LakeType *

@@ -8,15 +8,12 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_type.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
-#include "pg/datum/extension_type.h"
-#include "pg/datum/spatial_form.h"
-#include "pg/datum/text_form.h"
-#include "pg/datum/to_datum_scalar.h"
+#include "pg/datum/adapters/extension_type.h"
+#include "pg/datum/adapters/spatial_form.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "types/spatial.h"
@@ -25,17 +22,22 @@ struct SpatialForm
 {
 	int32		srid;			/* of the lake column */
 	bool		is_geography;	/* PostgreSQL's type, not the lake's */
-	MakeDatum	parse;			/* for reading: the input function */
+	const char *name;
 	MemoryContext scratch;		/* for reading: reset for each value */
-	FmgrInfo	send;			/* for writing, except from bytea */
+	FmgrInfo	send;			/* for writing */
 };
 
-/* Creates the state for a column of one of PostGIS's types. */
-static SpatialForm *
+SpatialForm *
 spatial_form_create(const LakeType *type, Oid base, const char *name)
 {
 	SpatialForm *form = palloc0(sizeof *form);
+	Oid			send;
+	bool		is_varlena;
 
+	getTypeBinaryOutputInfo(base, &send, &is_varlena);
+	fmgr_info(send, &form->send);
+	form->name = name;
+	form->scratch = budgeted_context_create();
 	form->is_geography = extension_type_of(base) == EXTENSION_GEOGRAPHY;
 	form->srid = spatial_srid(spatial_parse(type->geo_parameters));
 
@@ -67,11 +69,10 @@ standard_wkb(LakeBytes value, const char *name, WkbFacts *facts)
 
 /* ---- reading ---- */
 
-/* MakeDatum function.  Some writers store the extended form, although no format allows it. */
-static Datum
-spatial_make(const ColumnConverter *converter, const void *bytes)
+/* Some writers store the extended form, although no format allows it. */
+LakeBytes
+spatial_to_text(SpatialForm *form, LakeBytes value)
 {
-	const SpatialForm *form = converter->spatial;
 	MemoryContext caller;
 	LakeBuffer	extended;
 	LakeBytes	iso;
@@ -80,38 +81,27 @@ spatial_make(const ColumnConverter *converter, const void *bytes)
 
 	MemoryContextReset(form->scratch);
 	caller = MemoryContextSwitchTo(form->scratch);
-	iso = standard_wkb(*(const LakeBytes *) bytes, converter->column_name, &facts);
+	iso = standard_wkb(value, form->name, &facts);
 
 	/* The input function would move such a point. */
 	if (facts.leaves_globe && form->is_geography)
 		ereport(ERROR,
 				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 				errmsg("value of column \"%s\" has coordinates that are out of range for type geography",
-					   converter->column_name),
+					   form->name),
 				errhint("Declare the column as geometry."));
 	if (facts.srid != SRID_UNKNOWN && form->srid != SRID_UNKNOWN && facts.srid != form->srid)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("value of column \"%s\" has another SRID than the column, which has %d",
-					   converter->column_name, form->srid),
+					   form->name, form->srid),
 				errhint("Declare the column as bytea, and convert its values with ST_GeomFromEWKB()."));
 	buffer_init(&extended, lake_current_arena());
 	wkb_add_srid(iso, facts.srid != SRID_UNKNOWN ? facts.srid : form->srid, &extended);
 	hex = lake_alloc_raw(lake_current_arena(), 2 * extended.len);
 	(void) hex_encode((const char *) extended.data, extended.len, hex);
 	MemoryContextSwitchTo(caller);
-	return form->parse(converter, &(LakeBytes) {(const uint8 *) hex, 2 * extended.len});
-}
-
-void
-converter_init_spatial(ColumnConverter *converter, Oid base, int32 typmod)
-{
-	converter->spatial = spatial_form_create(converter->type, base, converter->column_name);
-	converter_init_text_form(converter, base, typmod);
-	converter->spatial->scratch = budgeted_context_create();
-	converter->spatial->parse = converter->make;
-	converter->make = spatial_make;
-	converter->convert = converter_make_rows;
+	return (LakeBytes) {(const uint8 *) hex, 2 * extended.len};
 }
 
 /* ---- writing ---- */
@@ -122,19 +112,18 @@ bytea_contents(const bytea *value)
 	return (LakeBytes) {(const uint8 *) VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value)};
 }
 
-static void
-write_spatial(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+void
+spatial_put(SpatialForm *form, Datum datum, VectorBuilder *out)
 {
-	SpatialForm *form = writer->spatial;
 	WkbFacts	facts;
 	LakeBytes	iso = standard_wkb(bytea_contents(SendFunctionCall(&form->send, datum)),
-								   writer->name, &facts);
+								   form->name, &facts);
 
 	if (facts.srid != form->srid)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("cannot store a value with SRID %d in column \"%s\", whose lake type has SRID %d",
-					   facts.srid, writer->name, form->srid),
+					   facts.srid, form->name, form->srid),
 				errhint("Use ST_Transform() or ST_SetSRID()."));
 	vector_append_bytes(out, iso);
 }
@@ -151,27 +140,4 @@ spatial_put_wkb(const char *name, LakeBytes value, VectorBuilder *out)
 				errmsg("cannot store extended well-known binary in column \"%s\"", name),
 				errhint("Use ST_AsBinary()."));
 	vector_append_bytes(out, iso);
-}
-
-static void
-write_wkb(const DatumWriter *writer, Datum datum, VectorBuilder *out)
-{
-	spatial_put_wkb(writer->name, bytea_contents(DatumGetByteaPP(datum)), out);
-}
-
-void
-datum_writer_init_spatial(DatumWriter *writer, Oid base)
-{
-	Oid			function;
-	bool		is_varlena;
-
-	if (base == BYTEAOID)
-	{
-		writer->write = write_wkb;
-		return;
-	}
-	writer->spatial = spatial_form_create(writer->type, base, writer->name);
-	getTypeBinaryOutputInfo(base, &function, &is_varlena);
-	fmgr_info(function, &writer->spatial->send);
-	writer->write = write_spatial;
 }
