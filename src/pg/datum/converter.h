@@ -68,7 +68,11 @@ struct ColumnConverter
 	ArrayConverter *array;
 	RowConverter *row;
 	JsonConverter *json;
+	struct EmbeddingForm *embedding;
 	TextForm   *text_form;
+	/* A geometry also has a text_form, and its function to parse the text. */
+	struct SpatialForm *spatial;
+	MakeDatum	parse;
 };
 
 /*

@@ -33,6 +33,8 @@ struct DatumWriter
 	CompositeWriter *composite;
 	JsonWriter *json;
 	struct TextForm *text_form;
+	struct EmbeddingForm *embedding;
+	struct SpatialForm *spatial;
 };
 
 /* Reports a not-null violation for the named column or field. */

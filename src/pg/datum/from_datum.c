@@ -15,6 +15,9 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "pg/datum/adapters/embedding.h"
+#include "pg/datum/adapters/extension_type.h"
+#include "pg/datum/adapters/spatial_form.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
@@ -334,6 +337,44 @@ datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 	writer->write = write_array;
 }
 
+/* ---- embeddings and geometries ---- */
+
+static void
+write_embedding(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	embedding_put(writer->embedding, datum, out);
+}
+
+static void
+datum_writer_init_embedding(DatumWriter *writer, Oid base)
+{
+	writer->embedding = embedding_form_create(writer->type, base, -1, writer->name);
+	writer->write = write_embedding;
+}
+
+static void
+write_spatial(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	spatial_put(writer->spatial, datum, out);
+}
+
+static void
+write_wkb(const DatumWriter *writer, Datum datum, VectorBuilder *out)
+{
+	const bytea *value = DatumGetByteaPP(datum);
+	LakeBytes	bytes = {(const uint8 *) VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value)};
+
+	spatial_put_wkb(writer->name, bytes, out);
+}
+
+static void
+datum_writer_init_spatial(DatumWriter *writer, Oid base)
+{
+	if (base != BYTEAOID)
+		writer->spatial = spatial_form_create(writer->type, base, writer->name);
+	writer->write = base == BYTEAOID ? write_wkb : write_spatial;
+}
+
 /* ---- the part of a lake type that a column declares ---- */
 
 /* Returns the type of the attribute that maps to a field, or InvalidOid. */
@@ -372,7 +413,7 @@ row_writer_declared_type(const LakeType *type, Oid type_oid)
 
 	/* row_writer_create reports types that do not match. */
 	if (!lake_type_is_nested(type) || base == JSONBOID ||
-		!typemap_is_readable(type, base, -1))
+		extension_type_is_embedding(type, base) || !typemap_is_readable(type, base, -1))
 		return type;
 	if (type->kind == LAKE_MAP)
 		base = getBaseType(typemap_element_oid(base));
@@ -418,7 +459,7 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	DatumWriter *writer = palloc0(sizeof *writer);
 	Oid			base = getBaseTypeAndTypmod(type_oid, &typmod);
 
-	if (!typemap_is_writable(type, type_oid, typmod))
+	if (!typemap_is_readable(type, type_oid, typmod))
 		throw_not_writable(type, type_oid, typmod, name);
 	if (GetDatabaseEncoding() == PG_SQL_ASCII &&
 		(type->kind == LAKE_STRING || type->kind == LAKE_VARIANT || lake_type_is_nested(type)))
@@ -431,6 +472,10 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	writer->name = pstrdup(name);
 	if (typemap_uses_text_form(type, base))
 		datum_writer_init_text_form(writer, base);
+	else if (extension_type_is_embedding(type, base))
+		datum_writer_init_embedding(writer, base);
+	else if (lake_type_is_spatial(type))
+		datum_writer_init_spatial(writer, base);
 	else if (base == JSONBOID)
 		datum_writer_init_json(writer);
 	else if (type->kind == LAKE_LIST || type->kind == LAKE_MAP)
