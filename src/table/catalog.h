@@ -83,6 +83,7 @@ typedef struct CommitReport
 	bool		is_conflict;	/* the server blames a concurrent change */
 	bool		may_be_conflict;	/* likewise, if the table has changed */
 	bool		had_transient_error;	/* such as throttling */
+	bool		has_lost_answer;	/* did it refuse only a repeat of the request? */
 } CommitReport;
 
 /* A change to one catalog entry.  Zero it once, and reuse it for retries. */

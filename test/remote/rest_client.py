@@ -479,10 +479,11 @@ class Repeats(RestTest):
             handler.fault_reset()
 
         self.rest.config["idempotency-key-lifetime"] = "PT30M"
-        for count, status in enumerate((400, 403, 405), 1):
+        for count, status in enumerate((400, 403, 405, 409), 1):
+            self.rest.clear()
             self.rest.inject(COMMIT, delay)
-            self.rest.inject(COMMIT, "status", status=status)
-            self.assertFails(INSERT, "08007|58030", "resolve_commits", self.connect())
+            self.rest.inject(COMMIT, "status", status=status, times=None)
+            self.assertFails(INSERT, "08007", "resolve_commits", self.connect())
             self.rest.serve(*delayed.pop())
             self.assertSum(3 + 10 * count)
 

@@ -241,8 +241,10 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 						 lake_strndup(arena, name_space, (size_t) (dot - name_space)));
 	}
 	response = rest_call(client, arena, "POST", "namespaces", body);
+
+	/* A repeat usually conflicts with its own first attempt, and the namespace exists either way. */
 	if (response->status == 409)
-		return false;
+		return response->is_ambiguous;
 	rest_check_change(client, arena, response, "create namespace", name_space);
 	return true;
 }

@@ -280,7 +280,7 @@ rest_commit_failure(RestAccess *access, LakeArena *arena, TableCommit *commit,
 	 * to another writer.  The host finds out which, as it does after
 	 * throttling.
 	 */
-	bool		has_lost_repeat = response->attempts > 1 && (status == 409 || status == 400);
+	bool		has_lost_repeat = response->attempts > 1 && status == 409;
 
 	report->may_be_applied = response->was_sent;
 	rest_describe_error(access->client, arena, response, "commit to table",
@@ -294,5 +294,6 @@ rest_commit_failure(RestAccess *access, LakeArena *arena, TableCommit *commit,
 	report->is_conflict = status == 409;
 	report->may_be_conflict = status == 400 || status == 404;
 	report->had_transient_error = response->had_transient_error || response->is_ambiguous;
+	report->has_lost_answer = response->is_ambiguous;
 	return CATALOG_REJECTED;
 }

@@ -54,6 +54,7 @@ typedef struct Attempt
 	bool		has_changed;	/* was a table found at another version? */
 	bool		is_retry;		/* does it repeat an open attempt? */
 	ErrorData  *refusal;		/* the catalog's reason, if it has given one */
+	bool		has_lost_answer;	/* to it, or to an attempt that it retries? */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
@@ -330,7 +331,8 @@ decide_outcome(Attempt *attempt, ErrorData *error)
 	attempt->intents[0].own_file = report->metadata_file;
 	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
 		is_examined = run_step(await_outcome, attempt) == NULL;
-	if (attempt->result == CATALOG_REJECTED)
+	attempt->has_lost_answer |= report->has_lost_answer;
+	if (attempt->result == CATALOG_REJECTED && !attempt->has_lost_answer)
 		attempt->refusal = error;
 
 	/*
@@ -386,7 +388,8 @@ external_commit(const ExternalChange *changes, int count)
 		.count = count,
 		.changes = changes,
 		.result = CATALOG_UNKNOWN,
-		.outcome = OUTCOME_UNKNOWN
+		.outcome = OUTCOME_UNKNOWN,
+		.has_lost_answer = open_attempt != NULL && open_attempt->has_lost_answer
 	};
 	const char *name = table_name(changes[0].commit->ident);
 	bool		is_remote = external_commit_is_remote(changes[0].relation);
