@@ -45,7 +45,11 @@ typedef struct TaggedTable
 {
 	const char *etag;
 	TableHandle handle;
+	int64_t		loaded_ms;
 } TaggedTable;
+
+/* An ETag may cover only the metadata, and not the restrictions and settings that came with it. */
+#define MAX_TAGGED_MS 60000
 
 static const char tagged_kind[] = "REST catalog table";
 
@@ -333,9 +337,10 @@ static const TaggedTable *
 find_tagged(RestAccess *access, LakeArena *holder, TableIdent ident)
 {
 	LakeCache  *cache = access->store->cache;
-
-	return cache == NULL ? NULL :
+	const TaggedTable *tagged = cache == NULL ? NULL :
 		cache_find(cache, holder, tagged_kind, tagged_key(access, holder, ident), 0);
+
+	return tagged != NULL && lake_now_ms() - tagged->loaded_ms < MAX_TAGGED_MS ? tagged : NULL;
 }
 
 /*
@@ -359,7 +364,8 @@ accept_readable(RestAccess *access, LakeArena *arena, TableIdent ident, const Ta
 		LakeArena  *entry = lake_arena_create(arena, tagged_kind);
 		TaggedTable *tagged = lake_alloc(entry, sizeof *tagged);
 
-		*tagged = (TaggedTable) {lake_strdup(entry, etag), handle_copy(entry, &handle)};
+		*tagged = (TaggedTable) {lake_strdup(entry, etag), handle_copy(entry, &handle),
+								 lake_now_ms()};
 		cache_add(access->store->cache, arena, tagged_kind, tagged_key(access, arena, ident), 0,
 				  entry, tagged);
 	}
