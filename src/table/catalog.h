@@ -312,12 +312,15 @@ typedef struct CatalogOps
 	CommitResult (*drop_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
 								const LakeTable *expected, bool purge, TableHandle *last);
 
+	/* Optional: throw unless a table's files are its own, so that the host may purge them. */
+	void		(*check_purge) (Catalog *catalog, LakeArena *arena, TableIdent ident);
+
 	/*
-	 * Optional: throw unless the host may delete the files of a table that it
-	 * has loaded and is about to drop.  root is the table's directory.
+	 * Optional: throw if the user's credentials would not reach the service
+	 * that has a location.  The host uses them before a table is registered,
+	 * and after it is dropped.
 	 */
-	void		(*check_purge) (Catalog *catalog, LakeArena *arena, TableIdent ident,
-								const char *root);
+	void		(*check_location) (Catalog *catalog, LakeArena *arena, const char *location);
 
 	/*
 	 * Rename an entry, leaving its files in place.  Return CATALOG_GONE if it

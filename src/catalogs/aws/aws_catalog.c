@@ -370,11 +370,10 @@ drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *e
 
 /* Reads and commits follow a link, but a drop removes only the link. */
 static void
-check_purge(Catalog *base, LakeArena *arena, TableIdent ident, const char *root)
+check_purge(Catalog *base, LakeArena *arena, TableIdent ident)
 {
 	AwsTable	table;
 
-	(void) root;
 	if (get_table((AwsCatalog *) base, arena, ident, &table) && table.is_link)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Drop it without purge, or purge the table in the catalog that owns it.",

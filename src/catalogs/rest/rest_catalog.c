@@ -547,14 +547,14 @@ drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable
 	return rest_drop(client, arena, ident, purge) ? CATALOG_OK : CATALOG_GONE;
 }
 
-/* The host deletes files with the user's credentials, since vended ones end with the table. */
 static void
-check_purge(Catalog *catalog, LakeArena *arena, TableIdent ident, const char *root)
+check_location(Catalog *catalog, LakeArena *arena, const char *location)
 {
-	const RestAccess *access = access_of(catalog);
+	RestAccess *access = access_of(catalog);
 
-	(void) ident;
-	rest_endpoints_check(arena, access->endpoints, access->properties, root);
+	rest_access_note_defaults(access, arena);
+	rest_endpoints_check(arena, access->endpoints, access->properties,
+						 location_normalize(arena, location));
 }
 
 static CommitResult
@@ -585,7 +585,7 @@ static const CatalogOps rest_ops = {
 	.create_table = create_table,
 	.undo_create = undo_create,
 	.drop_table = drop_table,
-	.check_purge = check_purge,
+	.check_location = check_location,
 	.rename_table = rename_table,
 	.create_namespace = create_namespace
 };

@@ -8,6 +8,9 @@
 #include "io/aws/aws_service.h"
 #include "io/http/url.h"
 #include "io/location.h"
+#include "io/s3/s3_bucket.h"
+
+#define DEFAULT_AWS_DOMAIN "amazonaws.com"
 
 /* Iceberg's Java library takes an account's endpoint from this setting, followed by its name. */
 #define ACCOUNT_ENDPOINT "adls.connection-string."
@@ -26,9 +29,9 @@ static const struct
 
 #define SERVICE_COUNT (sizeof services / sizeof *services)
 
-/* Is it "s3.amazonaws.com", or "s3.REGION.DOMAIN" or one of its variants? */
-static bool
-is_public_s3(LakeArena *arena, const char *host)
+/* Returns the domain of "s3.amazonaws.com", "s3.REGION.DOMAIN" or one of its variants, or NULL. */
+static const char *
+find_aws_domain(LakeArena *arena, const char *host)
 {
 	static const char *const starts[] = {
 		"s3.dualstack.", "s3-fips.dualstack.", "s3-fips.", "s3.", "s3-"
@@ -42,28 +45,43 @@ is_public_s3(LakeArena *arena, const char *host)
 			const char *region = lake_strndup(arena, rest, strcspn(rest, "."));
 			const char *domain = aws_region_domain(region);
 
-			return strcmp(rest, "amazonaws.com") == 0 ||
-				(domain != NULL && strcmp(rest, lake_printf(arena, "%s.%s", region, domain)) == 0);
+			if (strcmp(rest, DEFAULT_AWS_DOMAIN) == 0)
+				return rest;
+			return domain != NULL && strcmp(rest, lake_printf(arena, "%s.%s", region, domain)) == 0 ?
+				domain : NULL;
 		}
 	}
-	return false;
+	return NULL;
 }
 
-/* Does a setting say no more than that the files are in a public cloud? */
+/* Does a setting say no more than that the files are where its service looks by default? */
 static bool
-is_public(LakeArena *arena, const char *endpoint)
+is_public(LakeArena *arena, const char *key, const char *endpoint)
 {
 	const char *domain;
 	Url			url;
 
 	if (!url_parse(arena, endpoint, &url))
 		return endpoint[0] == '\0';
+	if (strcmp(key, "s3.endpoint") == 0)
+		return strings_equal(find_aws_domain(arena, url.host), DEFAULT_AWS_DOMAIN);
+	if (strcmp(key, "gcs.service.host") == 0)
+		return strcmp(url.host, "storage.googleapis.com") == 0;
 	domain = url.host + strcspn(url.host, ".");
-	return is_public_s3(arena, url.host) || strcmp(url.host, "storage.googleapis.com") == 0 ||
-		strcmp(domain, ".blob.core.windows.net") == 0 ||
+	return strcmp(domain, ".blob.core.windows.net") == 0 ||
 		strcmp(domain, ".dfs.core.windows.net") == 0 ||
 		strcmp(domain, ".blob.fabric.microsoft.com") == 0 ||
 		strcmp(domain, ".dfs.fabric.microsoft.com") == 0;
+}
+
+/* Is it an S3 endpoint in the AWS partition of the region that the server's options name? */
+static bool
+is_own_partition(LakeArena *arena, const char *endpoint, const Properties *base)
+{
+	Url			url;
+	const char *domain = url_parse(arena, endpoint, &url) ? find_aws_domain(arena, url.host) : NULL;
+
+	return domain != NULL && strings_equal(domain, aws_region_domain(s3_configured_region(base)));
 }
 
 const char *
@@ -90,7 +108,7 @@ rest_endpoint_of_account(LakeArena *arena, const Properties *settings, const cha
 	if (endpoint == NULL)
 		endpoint = properties_get(settings, lake_printf(arena, ACCOUNT_ENDPOINT "%.*s",
 														(int) strcspn(host, "."), host));
-	if (endpoint == NULL || !url_parse(arena, endpoint, &url) || is_public(arena, endpoint))
+	if (endpoint == NULL || !url_parse(arena, endpoint, &url) || is_public(arena, key, endpoint))
 		return NULL;
 	service = strstr(endpoint, ".dfs.");
 	return service == NULL ? endpoint :
@@ -112,7 +130,7 @@ add_endpoints(Properties *found, const Properties *settings, const RestTable *ta
 	{
 		const char *endpoint = properties_get(settings, services[i].key);
 
-		if (endpoint != NULL && !is_public(arena, endpoint))
+		if (endpoint != NULL && !is_public(arena, services[i].key, endpoint))
 			properties_set(found, services[i].key, endpoint);
 	}
 }
@@ -149,7 +167,8 @@ rest_endpoints_check(LakeArena *arena, const Properties *endpoints, const Proper
 		Url			url;
 
 		if (endpoint == NULL || !location_has_scheme(path, services[i].scheme) ||
-			properties_get(base, services[i].key) != NULL)
+			properties_get(base, services[i].key) != NULL ||
+			(location_has_scheme(path, "s3") && is_own_partition(arena, endpoint, base)))
 			continue;
 		lake_throw_hint(LAKE_ERROR_DENIED, services[i].hint,
 						"cannot use the user mapping's credentials for \"%s\" because only the REST catalog names its storage endpoint%s",

@@ -39,7 +39,9 @@ public_endpoints_need_no_option(LakeArena *arena)
 		{"s3.endpoint", "", 0},
 		{"s3.endpoint", "https://s3.amazonaws.com", 0},
 		{"s3.endpoint", "https://s3.eu-west-1.amazonaws.com/", 0},
-		{"s3.endpoint", "https://s3.cn-north-1.amazonaws.com.cn", 0},
+		{"s3.endpoint", "https://s3.cn-north-1.amazonaws.com.cn", 1},
+		{"s3.endpoint", "https://storage.googleapis.com", 1},
+		{"gcs.service.host", "https://s3.amazonaws.com", 1},
 		{"s3.endpoint", "https://s3.example.com", 1},
 		{"s3.endpoint", "https://s3-1.eu-west-1.elb.amazonaws.com", 1},
 		{"s3.endpoint", "minio:9000", 1},
@@ -50,9 +52,18 @@ public_endpoints_need_no_option(LakeArena *arena)
 		{"adls.connection-string.gold", "https://gold.dfs.example.com", 1},
 		{"adls.connection-string.other", "https://other.dfs.example.com", 0},
 	};
+	Properties *china = properties_create(arena);
+	Properties *base = properties_create(arena);
 
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
 		CHECK_INT(count_endpoints(arena, cases[i].key, cases[i].url), cases[i].count);
+
+	/* The option region is enough to reach another AWS partition. */
+	properties_set(china, "s3.endpoint", "https://s3.cn-north-1.amazonaws.com.cn");
+	CHECK_THROWS(LAKE_ERROR_DENIED, "only the REST catalog names",
+				 rest_endpoints_check(arena, china, base, "s3://b/t"));
+	properties_set(base, "client.region", "cn-northwest-1");
+	rest_endpoints_check(arena, china, base, "s3://b/t");
 }
 
 /* Returns a setting for a directory of a table in GOLD, whose data is in OTHER. */

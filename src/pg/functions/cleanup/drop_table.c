@@ -334,7 +334,9 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		return NULL;
 	}
 	if (catalog->ops->check_purge != NULL)
-		catalog->ops->check_purge(catalog, arena, ident, root);
+		catalog->ops->check_purge(catalog, arena, ident);
+	if (catalog->ops->check_location != NULL)
+		catalog->ops->check_location(catalog, arena, root);
 	handle.storage_config = NULL;
 	(void) purge_files(server, options, &entry, &handle);
 	return table;

@@ -270,6 +270,8 @@ register_lake_table(const char *server_name, TableIdent ident, const char *locat
 	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
 	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 		catalog_identity_check_write();
+	if (catalog->ops->check_location != NULL)
+		catalog->ops->check_location(catalog, lake_current_arena(), location);
 	ownership_lock_adoption(open_metadata_file(server, table.location)->uuid);
 
 	/* The file may have been deleted while we waited. */
