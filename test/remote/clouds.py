@@ -159,6 +159,12 @@ class CloudTests:
         self.assertFails(f"COPY loaded FROM '{self.root}/{self.name}/a.parquet' (SERVER '{self.name}')",
                          "0A000", "Content-Encoding gzip")
 
+    def test_label_without_compression(self):
+        self.put_encoded(f"{self.name}/labelled.csv", b"1\n2\n")
+        self.db.run(f"""CREATE TABLE labelled (id int);
+            COPY labelled FROM '{self.root}/{self.name}/labelled.csv' (SERVER '{self.name}')""")
+        self.assertEqual(self.db.value("SELECT sum(id) FROM labelled"), 3)
+
     def test_delta(self):
         def race(handler):
             """Let another writer create the version first, with a commit that adds nothing."""

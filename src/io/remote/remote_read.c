@@ -157,12 +157,14 @@ is_empty_object(const HttpResponse *response)
 		(response->status == 206 && response->body.len == 0);
 }
 
+/* Some writers give all objects the label, so the first bytes of the object must confirm it. */
 static bool
-is_gzip_encoded(const HttpResponse *response)
+is_gzip_encoded(const HttpResponse *response, LakeBytes start)
 {
 	const char *encoding = http_header_get(&response->headers, "Content-Encoding");
 
-	return encoding != NULL && text_equal_ignore_case(encoding, "gzip");
+	return encoding != NULL && text_equal_ignore_case(encoding, "gzip") &&
+		start.len >= 2 && start.data[0] == 0x1F && start.data[1] == 0x8B;
 }
 
 /* Throws if the reader of a file would take its compressed bytes for its contents. */
@@ -184,7 +186,7 @@ copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 	const char *etag = http_header_get(&call->response->headers, "ETag");
 
 	head.etag = etag == NULL ? NULL : lake_strdup(arena, etag);
-	head.is_gzip_encoded = is_gzip_encoded(call->response);
+	head.is_gzip_encoded = is_gzip_encoded(call->response, body);
 	head.status.etag = remote_response_etag(arena, call);
 	head.status.requested_ms = call->response->requested_ms;
 	head.status.path = lake_strdup(arena, call->path);
@@ -335,9 +337,6 @@ finish_range(RemoteCall *call, const ReadRange *range)
 
 	if (remote_call_wait(call) == REMOTE_ABSENT)
 		store_throw_missing(range->file->backend, "file", location);
-	if (http_succeeded(call->response) && is_gzip_encoded(call->response))
-		input->base.is_gzip_encoded = true;
-	check_encoding(&input->base);
 	if (input->base.etag != NULL && has_other_version(call, input->base.etag))
 		call = confirm_version(call, range);
 	if (call->response->status != HTTP_RANGE_NOT_SATISFIABLE)
@@ -359,6 +358,9 @@ finish_range(RemoteCall *call, const ReadRange *range)
 							   call->response->requested_ms);
 	if (call->request.dst == NULL)
 		long_copy(range->dst, call->response->body.data, range->len);
+	if (range->offset == 0 && is_gzip_encoded(call->response, (LakeBytes) {range->dst, range->len}))
+		input->base.is_gzip_encoded = true;
+	check_encoding(&input->base);
 }
 
 /*
