@@ -521,14 +521,6 @@ lake_store_list_matching(ObjectStore *store, LakeArena *arena,
 }
 
 bool
-lake_store_list_after(ObjectStore *store, LakeArena *arena, const char *location,
-					  const char *after, LakeListEntry **entries, size_t *count)
-{
-	return lake_store_list_with(store, arena, location, (ListOptions) {.after = after},
-								entries, count);
-}
-
-bool
 lake_store_list_path(ObjectStore *store, LakeArena *arena, const char *path,
 					 LakeListEntry **entries, size_t *count)
 {

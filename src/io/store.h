@@ -181,19 +181,12 @@ extern bool lake_store_list_matching(ObjectStore *store, LakeArena *arena,
 									 LakeNameFilter filter,
 									 LakeListEntry **entries, size_t *count);
 
-/*
- * Like lake_store_list(), but only for names that sort after a given one, which
- * may be NULL.  In an object store, it may return false if there are none.
- */
-extern bool lake_store_list_after(ObjectStore *store, LakeArena *arena, const char *location,
-								  const char *after, LakeListEntry **entries, size_t *count);
-
 /* Any member can be NULL or 0. */
 typedef struct ListOptions
 {
 	const char *prefix;			/* as for lake_store_list_matching() */
 	LakeNameFilter filter;
-	const char *after;			/* as for lake_store_list_after(); not with a
+	const char *after;			/* omit the names up to this one; not with a
 								 * prefix */
 
 	/*

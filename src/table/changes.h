@@ -93,7 +93,7 @@ typedef struct ChangeRead
 	ChangeIsolation isolation;
 	/* the statement's normalized row filter; NULL matches every row */
 	const Predicate *filter;
-	bool		is_truncate;	/* TRUNCATE? (used in messages) */
+	bool		is_truncate;	/* TRUNCATE? */
 	bool		is_merge;		/* a MERGE, for which is_update is set too */
 	bool		is_recorded;	/* from the summary of a picked snapshot? */
 } ChangeRead;

@@ -182,7 +182,6 @@ append_member(LakeBuffer *out, const char *key, LakeBytes json)
 	buffer_append(out, json.data, json.len);
 }
 
-/* Appends the JSON object of an action, without its key. */
 /* Of statistics that are not valid UTF-8, which other engines reject, only the row count stays. */
 static void
 append_stats(LakeBuffer *out, LakeBytes stats)

@@ -35,6 +35,9 @@
 /* The fewest versions that list_by_prefix() asks for at once, as a number of digits */
 #define MIN_OPEN_DIGITS 2
 
+/* The store limits each listing, and this limits all those of list_by_prefix() together. */
+#define MAX_LISTED_BYTES ((size_t) 256 << 20)
+
 /* The last result of list_and_keep() for a remote table, in the store's cache */
 typedef struct RecentListing
 {
@@ -166,6 +169,7 @@ list_by_prefix(LakeArena *arena, ObjectStore *store, const char *log, int64_t fi
 	LAKE_ARRAY(LakeListEntry) files = {.arena = arena};
 	char	   *prefix = lake_printf(arena, "%020lld", (long long) first);
 	size_t		len = VERSION_DIGITS - MIN_OPEN_DIGITS;
+	size_t		bytes = 0;
 
 	for (;;)
 	{
@@ -178,6 +182,9 @@ list_by_prefix(LakeArena *arena, ObjectStore *store, const char *log, int64_t fi
 			break;
 		for (size_t i = 0; i < count; i++)
 		{
+			bytes += sizeof entries[i] + strlen(entries[i].name);
+			if (files.count == LAKE_MAX_LIST_ENTRIES || bytes > MAX_LISTED_BYTES)
+				lake_throw(LAKE_ERROR_LIMIT, "listing of \"%s\" is too large", log);
 			lake_array_append(&files, entries[i]);
 			if (log_name_version(entries[i].name) > last)
 				last = log_name_version(entries[i].name);
@@ -286,7 +293,9 @@ list_from_hint(LakeArena *arena, ObjectStore *store, const char *table_location,
 		LogListing	listing = list_from(arena, store, table_location, hint, is_after_ignored);
 		const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
 
-		if (checkpoint != NULL && checkpoint->version >= hint)
+		/* If cleanup has passed the hint, list_by_prefix() may have taken that gap for the end. */
+		if (checkpoint != NULL && checkpoint->version >= hint &&
+			(!*is_after_ignored || log_find_commit(&listing, hint) != NULL))
 			return listing;
 	}
 	return list_from(arena, store, table_location, 0, is_after_ignored);

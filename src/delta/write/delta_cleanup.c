@@ -384,7 +384,7 @@ report_log(FileReporter *reporter, int64_t first, int64_t end)
 	LakeListEntry *entries;
 	size_t		count;
 
-	if (!lake_store_list_after(reporter->store, arena, log, NULL, &entries, &count))
+	if (!lake_store_list_with(reporter->store, arena, log, (ListOptions) {0}, &entries, &count))
 		return;
 	for (size_t i = 0; i < count; i++)
 	{
