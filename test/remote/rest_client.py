@@ -565,6 +565,13 @@ class Endpoints(RestTest):
         self.alter(f"endpoint '{self.s3.url}', DROP proxy")
         self.assertSum(3)
 
+    def test_registration_needs_the_option(self):
+        self.rest.config["defaults"] |= {"s3.endpoint": self.s3.url}
+        location = self.rest.find([self.name], "u")["metadata-location"]
+        self.assertFails(f"SELECT lake.register_table('{self.name}', '{self.name}.v', '{location}')",
+                         "42501", "HINT.*option endpoint", self.connect())
+        self.assertEqual(self.requests("CONNECT"), [])
+
     def test_other_clouds(self):
         self.alter_mapping("gcs_token 'a', azure_sas_token 'sig=a'")
         self.alter("azure_account 'a'")
