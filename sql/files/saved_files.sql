@@ -67,7 +67,7 @@ SELECT peek('a.csv', E'k,n\na,1.000\n', 'k text, n int');
 SELECT peek('a.csv', NULL, '', o) FROM unnest(ARRAY[$$date_order 'x'$$, $$decimal_separator ';'$$,
   $$thousands_separator '1'$$, $$decimal_separator ',', thousands_separator ','$$]) o;
 
--- A late value can decide, but not contradict.  A parallel COPY cannot look ahead once it has begun.
+-- A late value can decide, but not contradict.
 SELECT ways(E'k,d\n' || repeat(E'a,04/03/2024\n', 1100) || E'b,25/03/2024\n', 'k text, d date');
 SELECT ways(E'k,d\n' || repeat(E'1,\n', 1100) || E'2,04/03/2024\n3,25/03/2024\n', 'k int, d date');
 SELECT ways(E'k,d\na,25/03/2024\nb,03/25/2024\n', 'k text, d date');
@@ -75,11 +75,40 @@ SELECT ways(E'k;n\na;1,5\nb;2.5\n', 'k text, n numeric');
 SELECT ways(E'k,n\n' || repeat(E'a,1.200\n', 1100) || E'b,"1,5"\n', 'k text, n numeric');
 
 -- What is detected is stored.  A table without the options lets each file decide.
+SELECT ways(E'k\tn\n' || repeat(E'1\t1.200\n', 1100) || E'2,5\t1\n', 'k numeric, n int');
 CALL put('stored.csv', E'n;d\n1.200;04.03.2024\n0,5;25.12.2024\n');
 CALL map('stored', 'stored.csv');
 SELECT ftoptions[3:] FROM pg_foreign_table WHERE ftrelid = 'stored'::regclass;
 ALTER FOREIGN TABLE stored OPTIONS (DROP decimal_separator, DROP date_order);
 TABLE stored;
+
+-- Between tabs, 1.200 is a fraction only if nothing speaks against it.
+SELECT ways(E'k\tn\na\t1.200\nb\t' || other, 'k text, n numeric') FROM unnest(ARRAY['3.000', '3', '0,5']) other;
+SELECT peek('a.csv', E'k;m\na;1.200\nb;19,50\n', 'k text, m money');
+
+-- Lines that are not data are refused with their cause.
+CREATE FUNCTION hint(contents text, columns text = '', name text = 'a.csv') RETURNS text LANGUAGE plpgsql AS $$
+DECLARE hint text;
+BEGIN
+  CALL put(name, contents);
+  EXECUTE format('CREATE TABLE t (%s) USING iceberg WITH (load_from = %L)', columns, here(name));
+EXCEPTION WHEN OTHERS THEN
+  GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+  RETURN replace(SQLERRM, here(''), '') || '; ' || hint;
+END $$;
+SELECT hint(E'id,item,price\n' || lines, columns)
+FROM unnest(ARRAY[E'1,a,1.5\nTotal,,1.5', E',,EUR\n1,a,1.5', E'1,a,1.5\n# end']) lines,
+  unnest(ARRAY['', 'id int, item text, price numeric']) columns;
+SELECT peek('a.csv', E'n,m\n1,2\nn,m\n3,4\n', '', $$header 'true'$$);
+SELECT hint(contents, name => 'a.tsv') FROM unnest(ARRAY[E'n,m\n1,2\n', E'n,s\n1,a\n']) contents;
+SELECT ways(E'name,score,n\nTotal,absent,\nal,5,1\n', 'name text, score text, n int');
+
+-- A first line that would be a valid row is not lost.
+SELECT ways(E'inf,a\n3,b\n', 'x float8, s text');
+SELECT hint(E'A7,a\n3,b\n', 'id text, s text');
+CALL put('blank/1.csv', E'\n');
+SELECT ways(E'k,n\nx,1\n', 'k text, n text', name => 'blank/2.csv'),
+  outcome(format('CREATE TABLE t (k text, n text); COPY t FROM %L (format csv)', 'file://' || here('blank')));
 
 -- Nested dates do not depend on DateStyle either.
 SELECT peek('a.csv', E'd\n{04/03/2024}\n', 'd date[]', $$header 'true'$$ || o) FROM unnest(ARRAY['', $$, date_order 'DMY'$$]) o;
@@ -115,6 +144,16 @@ SELECT outcome(format(command, columns, :'url'))
 FROM unnest(ARRAY['id int, user_id int', 'id int, userid int, more int']) columns,
   unnest(ARRAY['CREATE TABLE t (%s); COPY t FROM %L',
     $$CREATE FOREIGN TABLE t (%s) SERVER saved_files OPTIONS (location %L, format 'parquet')$$]) command;
+SELECT ways('{"user_id": 1} {"userId": 2}', 'user_id int', name => 'a.json');
+SELECT peek('a.json', '{"userId": 1, "user_id": 2, "id": 3} {"_id": 4, "q11": 5, "q1_1": 6} {"q1_1": 7}', 'user_id int, id int, q11 int');
+\set url 'file://' :here '/renamed/1.parquet'
+COPY (SELECT 1 AS id, 2 AS user_id) TO :'url';
+\set url 'file://' :here '/renamed/2.parquet'
+COPY (SELECT 3 AS id, 4 AS "userId") TO :'url';
+SELECT outcome(format(command, columns, 'file://' || here('renamed')))
+FROM unnest(ARRAY['id int, user_id int', 'id int, user_id int, "userId" int']) columns,
+  unnest(ARRAY['CREATE TABLE t (%s); COPY t FROM %L (format parquet)',
+    $$CREATE FOREIGN TABLE t (%s) SERVER saved_files OPTIONS (location %L, format 'parquet')$$]) command;
 
 -- Workers share the spelling, and what they have seen of the keys.
 SET max_parallel_workers_per_gather = 1;
@@ -123,6 +162,16 @@ CALL put('p.json', repeat(E'{"k": "a", "x": 1}\n', 200) || '{"n": 1}');
 SELECT outcome(format($$CREATE TABLE l (k text, %s numeric(8,1)) USING iceberg; COPY l FROM %L;
   CREATE VIEW t AS SELECT count(*), min(k), sum(%1$s) FROM l$$, name, 'file://' || here(path)))
 FROM (VALUES ('n', 'p.csv'), ('n', 'p.json'), ('m', 'p.json')) v (name, path);
+CALL put('late/1.csv', E'k,d\n' || repeat(E'1,\n,\n', 1100) || repeat(E'2,04/03/2024\n', 500));
+CALL put('late/2.csv', E'k,d\n3,25/03/2024\n');
+CREATE TABLE late (k int, d date) USING iceberg;
+\set url 'file://' :here '/late/*.csv'
+SET client_min_messages = notice;
+COPY late FROM :'url';
+SET client_min_messages = warning;
+SELECT d, count(*) FROM late GROUP BY 1 ORDER BY 1;
+CALL put('late/3.csv', E'k,d\n4,03/25/2024\n');
+SELECT outcome(format('COPY late FROM %L', :'url'));
 
 -- Exports load back, with their rows of nulls, whatever DateStyle is.
 CREATE TABLE source AS SELECT (ARRAY[' a', NULL, NULL])[i % 3 + 1] AS s, (ARRAY[1.200, NULL, NULL])[i % 3 + 1] AS n,

@@ -171,6 +171,23 @@ match_fields(const CopyParquet *rows, const LakeSchema *schema)
 	return matches;
 }
 
+/* Raises an error if a file that lacks a column has a field without one that looks like it. */
+static void
+check_renamed(const CopyParquet *rows, int index, const LakeSchema *schema, const int *matches)
+{
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const char *field = name_from_lake(schema->fields[i].name);
+		bool		is_lost = column_names_look_alike(rows->names[index], field) &&
+			!column_names_are_similar(rows->names[index], field);
+
+		for (int j = 0; is_lost && j < list_length(rows->parser->attnumlist); j++)
+			is_lost = matches[j] != i;
+		if (is_lost)
+			column_names_report_unmatched(rows->names[index], field);
+	}
+}
+
 /*
  * Returns the field to read for a column.  A string takes a directory's value as it is, since ""
  * and "null" are null in the number or date type that the other directories may suggest.
@@ -214,7 +231,10 @@ bind_dataset(CopyParquet *rows, const Dataset *dataset)
 		column->attribute = TupleDescAttr(parser->rel->rd_att,
 										  list_nth_int(parser->attnumlist, i) - 1);
 		if (matches[i] < 0)
+		{
+			check_renamed(rows, i, &dataset->schema, matches);
 			continue;
+		}
 		column->position = options.column_count++;
 		fields[column->position] =
 			field_for_column(&dataset->schema.fields[matches[i]], column->attribute);
@@ -237,6 +257,18 @@ count_spellings(const char *column, char *const *fields, int field_count)
 	for (int i = 0; i < field_count; i++)
 		count += column_names_fit(column, fields[i]);
 	return count;
+}
+
+/* Does a field have another spelling of a column's name?  check_renamed() then needs each file. */
+static bool
+has_lookalike(const char *column, char *const *fields, int field_count)
+{
+	for (int i = 0; i < field_count; i++)
+	{
+		if (column_names_look_alike(column, fields[i]) && !column_names_fit(column, fields[i]))
+			return true;
+	}
+	return false;
 }
 
 /* Raises an error if the values of a field may be meant for a column that no file has. */
@@ -290,7 +322,7 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 							   names[j], names[i]),
 						errhint("List the columns to load after the name of the table."));
 		}
-		files_differ |= spellings > 1;
+		files_differ |= spellings > 1 || has_lookalike(names[i], fields, schema->field_count);
 		if (spellings == 0)
 			missing = lappend(missing, names[i]);
 	}

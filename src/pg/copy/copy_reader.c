@@ -228,8 +228,7 @@ copy_reader_open(CopyReader *reader, const CopyTarget *target)
 		reader->options = copy_survey(reader);
 	reader->input->skipped_lines = text_file_skipped_lines(reader->options);
 	copy_reader_use_text_rows(reader);
-	reader->text->spelling.survey = copy_survey_current;
-	reader->text->spelling.survey_arg = reader;
+	copy_survey_enable(reader);
 }
 
 bool
@@ -333,6 +332,8 @@ copy_reader_describe(void *arg)
 		(reader->format == COPY_FILE_PARQUET && geterrcode() == ERRCODE_DATETIME_FIELD_OVERFLOW &&
 		 parser->cur_attval != NULL))
 		text_file_hint();
+	if (reader->text != NULL)
+		text_file_hint_label(&reader->file, parser->cur_attval);
 	if (reader->format <= COPY_FILE_CSV && !reader->is_inferred && parser->cur_lineno == 1 &&
 		parser->cur_attval != NULL && isalpha((unsigned char) parser->cur_attval[0]) &&
 		ERRCODE_TO_CATEGORY(geterrcode()) == ERRCODE_DATA_EXCEPTION)
@@ -380,6 +381,7 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk, const FieldMap *ma
 bool
 copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map)
 {
+	uint64		unused_rows = reader->file.unused_rows;
 	MemoryContext caller;
 
 	if (reader->text == NULL)
@@ -388,6 +390,9 @@ copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map
 	caller = MemoryContextSwitchTo(reader->econtext->ecxt_per_tuple_memory);
 	if (!reader->text->map.is_known)
 		(void) text_rows_next(reader->text);
+
+	/* The chunk is read again. */
+	reader->file.unused_rows = unused_rows;
 	MemoryContextSwitchTo(caller);
 	ResetExprContext(reader->econtext);
 	*map = reader->text->map;
@@ -497,6 +502,7 @@ void
 copy_reader_finish(CopyReader *reader, KeyUsage *usage)
 {
 	ErrorContextCallback context = {error_context_stack, copy_input_describe};
+	uint64		skipped;
 
 	if (reader->text == NULL || reader->input->names == NIL)
 		return;
@@ -505,4 +511,10 @@ copy_reader_finish(CopyReader *reader, KeyUsage *usage)
 	text_rows_add_usage(reader->text, usage);
 	key_usage_check(usage, reader->text->count, reader->keys);
 	error_context_stack = context.previous;
+	if ((skipped = usage->unused_rows + reader->file.unused_rows) > 0)
+		ereport(NOTICE,
+				errmsg_plural("skipped %llu line that has only delimiters",
+							  "skipped %llu lines that have only delimiters",
+							  skipped, (unsigned long long) skipped),
+				errhint("To load such lines as rows of nulls, set the option null to ''."));
 }

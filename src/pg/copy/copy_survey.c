@@ -3,6 +3,7 @@
  */
 #include "postgres.h"
 
+#include "foreign/foreign.h"
 #include "mb/pg_wchar.h"
 
 #include "pg/config/option_value.h"
@@ -11,11 +12,13 @@
 #include "pg/csv_json/text_survey.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/committed_files.h"
 
 static List *
 detect_dialect(const TextSurvey *survey)
 {
-	const MatchedFile *first = &survey->files.files[0];
+	const MatchedFile *first = csv_dialect_choose_file(survey->store, survey->files,
+													   survey->options);
 	TextRows   *rows = text_rows_create(&(TextFile) {0}, survey->count, survey->keys, NIL);
 	DeclaredFields declared = {.is_copy = true};
 	LakeErrorContext error_context;
@@ -32,10 +35,9 @@ detect_dialect(const TextSurvey *survey)
 }
 
 static TextSurvey
-describe_input(const CopyReader *reader)
+describe_input(const CopyReader *reader, const CopyInput *input)
 {
 	CopyFromState parser = reader->parser;
-	const CopyInput *input = reader->input;
 	const CopyTarget *target = input->target;
 	Oid		   *types = palloc_array(Oid, list_length(parser->attnumlist));
 	TextSurvey	survey = {
@@ -56,7 +58,7 @@ List *
 copy_survey(const CopyReader *reader)
 {
 	const CopyInput *input = reader->input;
-	TextSurvey	survey = describe_input(reader);
+	TextSurvey	survey = describe_input(reader, input);
 	List	   *result = NIL;
 
 	/* The load uses the same requests. */
@@ -74,13 +76,59 @@ copy_survey(const CopyReader *reader)
 	return result;
 }
 
-List *
-copy_survey_current(void *arg, SpelledKind kind)
+/* A TextSpelling.survey.  All processes of a load search the same files, and so agree. */
+static List *
+survey_input(void *arg, SpelledKind kind)
 {
 	const CopyReader *reader = arg;
-	TextSurvey	survey = describe_input(reader);
+	TextSurvey	survey = describe_input(reader, reader->input);
 
-	survey.files = (FileList) {1, &survey.files.files[list_length(reader->input->names) - 1]};
-	survey.undecided = spelling_readings_of(kind);
-	return text_survey(&survey);
+	return text_survey_all(&survey, kind);
+}
+
+void
+copy_survey_enable(CopyReader *reader)
+{
+	reader->text->spelling.survey = survey_input;
+	reader->text->spelling.survey_arg = reader;
+}
+
+List *
+copy_survey_source(const CopyReader *reader)
+{
+	const CopyTarget *target = reader->input->target;
+
+	if (target == NULL || target->location == NULL)
+		return NIL;
+	return list_make4(makeString(pstrdup(target->location)),
+					  makeString(GetForeignServer(target->server.oid)->servername),
+					  makeBoolean(target->has_compression), makeInteger(target->codec));
+}
+
+/* Like survey_input().  A worker lists the files only now, because few loads need them. */
+static List *
+survey_source(void *arg, SpelledKind kind)
+{
+	const CopyReader *reader = linitial(arg);
+	List	   *source = lsecond(arg);
+	CopyTarget	target = {
+		reader->format, intVal(lfourth(source)), boolVal(lthird(source)), strVal(linitial(source))
+	};
+	CopyInput	input = {.target = &target};
+	TextSurvey	survey;
+
+	input.store = copy_target_server(target.location, strVal(lsecond(source)), &target.server);
+	input.files = committed_files_list(lake_current_arena(), input.store, target.location,
+									   target.has_compression && target.codec != CODEC_NONE, NULL);
+	survey = describe_input(reader, &input);
+	return text_survey_all(&survey, kind);
+}
+
+void
+copy_survey_enable_worker(CopyReader *reader, List *source)
+{
+	if (source == NIL)
+		return;
+	reader->text->spelling.survey = survey_source;
+	reader->text->spelling.survey_arg = list_make2(reader, source);
 }

@@ -12,7 +12,13 @@
  */
 extern List *copy_survey(const CopyReader *reader);
 
-/* A TextSpelling.survey whose arg is a CopyReader with an input.  It searches the current file. */
-extern List *copy_survey_current(void *arg, SpelledKind kind);
+/* Lets a reader with text rows search all files for what decides a value with two readings. */
+extern void copy_survey_enable(CopyReader *reader);
+
+/* Returns the nodes that a worker needs to find the files of a leader, or NIL for STDIN. */
+extern List *copy_survey_source(const CopyReader *reader);
+
+/* Like copy_survey_enable(), in a worker.  Borrows source. */
+extern void copy_survey_enable_worker(CopyReader *reader, List *source);
 
 #endif							/* LAKE_COPY_SURVEY_H */

@@ -11,6 +11,7 @@
 #include "commands/defrem.h"
 #include "foreign/foreign.h"
 #include "nodes/makefuncs.h"
+#include "parser/parse_coerce.h"
 #include "utils/snapmgr.h"
 #include "utils/typcache.h"
 
@@ -110,11 +111,27 @@ add_fields(TextLayout *layout, const LakeSchema *schema)
 		columns[i].name = names[i];
 }
 
+/* The name of a .tsv file implies tabs, but a header with another delimiter contradicts it. */
+static void
+check_tabs(const TextLayout *layout, const char *location)
+{
+	if (layout->column_count == 1 && layout->has_header &&
+		strpbrk(layout->columns[0].key, DELIMITERS) != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("header of file \"%s\" has no tab", name_from_lake(location)),
+				errdetail("It would name one column, \"%s\".", layout->columns[0].key),
+				errhint("Set the option delimiter."));
+}
+
 /* Samples CSV or JSON files, and passes what was detected on to the COPY. */
 static const TextLayout *
 text_layout(LoadFrom *load, int sample_size, List *declared)
 {
 	bool		is_json = load->target->format == COPY_FILE_JSON;
+	bool		implies_tabs = !is_json &&
+		copy_target_file_type(load->files.files[0].location).has_tabs &&
+		options_find_local(load->copy->options, "delimiter") == NULL;
 	TextLayout *layout;
 
 	if (!is_json && load->target->format != COPY_FILE_CSV)
@@ -123,10 +140,12 @@ text_layout(LoadFrom *load, int sample_size, List *declared)
 				errmsg("cannot infer columns from files in format %s",
 					   copy_target_format_name(load->target->format)),
 				errhint("Declare the columns of the table."));
-	if (!is_json && copy_target_file_type(load->files.files[0].location).has_tabs)
+	if (implies_tabs)
 		options_set_default(&load->copy->options, "delimiter", "\t");
 	layout = text_infer(load->target->store, load->files, sample_size, is_json, load->copy->options,
 						declared);
+	if (implies_tabs && declared == NIL)
+		check_tabs(layout, load->files.files[0].location);
 	load->copy->options = layout->options;
 	options_set_default(&load->copy->options, "encoding", "UTF8");
 	add_fields(layout, &dataset_of_directories(lake_current_arena(), load->files)->schema);
@@ -207,6 +226,30 @@ load_from_prepare(CreateStmt *statement)
 }
 
 /*
+ * Raises an error if the first line, which was taken for a header with other names, would also be a
+ * valid row, because only columns of text have a word in it.
+ */
+static void
+check_renaming_header(TupleDesc desc, const TextLayout *layout)
+{
+	int			index = 0;
+
+	foreach_int(attnum, CopyGetAttnums(desc, NULL, NIL))
+	{
+		const char *key = layout->columns[index++].key;
+
+		if (TypeCategory(TupleDescAttr(desc, attnum - 1)->atttypid) != TYPCATEGORY_STRING &&
+			key[strspn(key, "0123456789")] != '\0')
+			return;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+			errmsg("first line could be a header or data"),
+			errdetail("Its first field is \"%s\".", layout->columns[0].name),
+			errhint("Set the option header to true or false."));
+}
+
+/*
  * Limits the COPY to the declared columns that the files have, so that the others get their
  * defaults.  A table with as many columns as the files may rename them instead, provided that the
  * header does not contradict that.  Returns the option that gives COPY their names in the files.
@@ -220,6 +263,7 @@ choose_columns(LoadFrom *load, TupleDesc desc)
 	const TextLayout *layout;
 	int		   *positions;
 	int			count = 0;
+	bool		detects_header = options_find_local(load->copy->options, "header") == NULL;
 
 	foreach_int(attnum, CopyGetAttnums(desc, NULL, NIL))
 	{
@@ -238,6 +282,8 @@ choose_columns(LoadFrom *load, TupleDesc desc)
 
 	/* Both sides have names left.  Unless these are renamed, COPY fails. */
 	load->copy->attlist = NIL;
+	if (detects_header && count == layout->column_count)
+		check_renaming_header(desc, layout);
 	for (int i = 0; count == layout->column_count && i < count; i++)
 	{
 		if (positions[i] >= 0 && positions[i] != i)

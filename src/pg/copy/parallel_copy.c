@@ -26,6 +26,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/config/option_value.h"
+#include "pg/copy/copy_survey.h"
 #include "pg/copy/parallel_copy.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/executor/modify/modify.h"
@@ -99,14 +100,14 @@ extern PGDLLEXPORT void lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc);
 
 /* ---- loading chunks ---- */
 
-/* Returns the column names and the options, which include the encoding. */
+/* Returns the column names, the options, which include the encoding, and copy_survey_source(). */
 static List *
 copy_clauses(const CopyReader *reader)
 {
 	List	   *options = list_copy(reader->options);
 
 	options_set_default(&options, "encoding", pg_encoding_to_char(reader->parser->file_encoding));
-	return list_make2(reader->columns, options);
+	return list_make3(reader->columns, options, copy_survey_source(reader));
 }
 
 /* An error context callback.  The leader does not call it for the errors of its workers. */
@@ -315,9 +316,6 @@ load_share(CopyLoad *load, const ParallelWrite *write)
 {
 	Relation	rel = load->reader->parser->rel;
 
-	/* A chunk need not belong to the current file, and all processes must read it alike. */
-	if (load->reader->text != NULL)
-		load->reader->text->spelling.survey = NULL;
 	load->shared = write->state;
 	load->buffer = palloc(load->shared->chunk_bytes);
 	load->row = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
@@ -331,6 +329,8 @@ load_share(CopyLoad *load, const ParallelWrite *write)
 	{
 		LWLockAcquire(&load->shared->lock, LW_EXCLUSIVE);
 		text_rows_add_usage(load->reader->text, &load->shared->usage);
+		if (IsParallelWorker())
+			load->shared->usage.unused_rows += load->reader->file.unused_rows;
 		LWLockRelease(&load->shared->lock);
 	}
 	ExecDropSingleTupleTableSlot(load->row);
@@ -351,7 +351,10 @@ lakefdw_copy_worker(dsm_segment *segment, shm_toc *toc)
 
 	pgstat_progress_end_command();
 	if (shared->uses_text_rows)
+	{
 		copy_reader_use_text_rows(load.reader);
+		copy_survey_enable_worker(load.reader, lthird(clauses));
+	}
 	load.inserter = shared_insert_attach(write.shared);
 	load_share(&load, &write);
 	FreeExecutorState(load.estate);

@@ -179,6 +179,25 @@ is_truncation(const char *column, const char *key)
 }
 
 bool
+column_names_look_alike(const char *a, const char *b)
+{
+	/* _id is not id. */
+	while (*a != '\0' && pg_ascii_tolower(*a) == pg_ascii_tolower(*b))
+	{
+		size_t		a_gap = strspn(++a, "_- ");
+		size_t		b_gap = strspn(++b, "_- ");
+
+		/* Nor is q1_1 the same as q11. */
+		if ((a_gap > 0) != (b_gap > 0) && isdigit((unsigned char) a[-1]) &&
+			isdigit((unsigned char) a[a_gap]))
+			return false;
+		a += a[a_gap] != '\0' ? a_gap : 0;
+		b += b[b_gap] != '\0' ? b_gap : 0;
+	}
+	return *a == '\0' && *b == '\0';
+}
+
+bool
 column_names_fit(const char *column, const char *field)
 {
 	return column_names_are_similar(column, field) || is_truncation(column, field);

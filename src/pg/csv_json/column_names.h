@@ -22,6 +22,9 @@ extern const char *column_names_original(const char *name);
 /* Do two names differ only in case and outer spaces, or in that one replaces a reserved name? */
 extern bool column_names_are_similar(const char *a, const char *b);
 
+/* Do two names differ only in ASCII case and inner separators, as user_id and userId do? */
+extern bool column_names_look_alike(const char *a, const char *b);
+
 /* Can a column stand for a field?  Its name must be similar, or the truncation of a long one. */
 extern bool column_names_fit(const char *column, const char *field);
 

@@ -22,11 +22,11 @@
 
 #define TRIAL_LINES 200
 
+/* A larger file is assumed to have a line that is not blank. */
+#define MAX_BLANK_BYTES 1024
+
 /* How many lines below the first are tried as the header */
 #define MAX_CANDIDATES 8
-
-/* In order of preference */
-#define DELIMITERS ",\t;|"
 
 typedef struct TrialColumn
 {
@@ -233,7 +233,8 @@ count_votes(const DialectTrial *trial)
 		type = inferred_type_of_values(column->evidence.has_values ? &column->evidence : &first);
 		if (type == TEXTOID)
 			votes.likely_values += text[strspn(text, "0123456789 +-.,:/$%")] == '\0';
-		else if (first.null_marker != NULL || value_category(text, &first) == TypeCategory(type))
+		else if (first.null_marker != NULL || inferred_type_is_special(text) ||
+				 value_category(text, &first) == TypeCategory(type))
 		{
 			votes.values++;
 			votes.years += is_year(text);
@@ -278,6 +279,18 @@ judge_first_line(const DialectTrial *trial)
 	return FIRST_IS_UNCLEAR;
 }
 
+/* The name of a .tsv file sets the delimiter, which may be the actual fault. */
+static int
+hint_header(const DialectTrial *trial)
+{
+	const char *delimiter = options_find_local(trial->options, "delimiter");
+
+	if (trial->width == 1 && strings_equal(delimiter, "\t") &&
+		text_file_hint_delimiter(trial->columns[0].first, delimiter))
+		return errdetail("The delimiter is a tab, and the line has none. If the file has one column, set the option header to true or false.");
+	return errhint("Set the option header to true or false.  If the header is further down, also set the option skip.");
+}
+
 static bool
 detect_header(const DialectTrial *trial)
 {
@@ -291,7 +304,7 @@ detect_header(const DialectTrial *trial)
 				errdetail("Its first field is \"%.*s\".",
 						  pg_mbcliplen(trial->columns[0].first, strlen(trial->columns[0].first),
 									   NAMEDATALEN), trial->columns[0].first),
-				errhint("Set the option header to true or false.  If the header is further down, also set the option skip."));
+				hint_header(trial));
 
 	/* A malformed file is better explained by the reader. */
 	return first == FIRST_IS_HEADER || (first == FIRST_IS_UNCLEAR && !trial->declared->is_copy);
@@ -375,6 +388,27 @@ choose_delimiter(const DialectTrial *base)
 					   options_find_local(best.options, "delimiter"), rival),
 				errhint("Set the option delimiter."));
 	return best;
+}
+
+const MatchedFile *
+csv_dialect_choose_file(ObjectStore *store, FileList files, List *options)
+{
+	for (int i = 0; files.count > 1 && i < files.count; i++)
+	{
+		DialectTrial trial = {store, &files.files[i], NULL, options};
+		bool		has_lines = trial.source->size > MAX_BLANK_BYTES;
+
+		if (!has_lines)
+		{
+			trial.arena = lake_arena_create(NULL, "lake trials");
+			trial = try_option(&trial, "format", "csv");
+			has_lines = trial.lines > 0 || trial.has_failed;
+			lake_arena_destroy(trial.arena);
+		}
+		if (has_lines)
+			return trial.source;
+	}
+	return &files.files[0];
 }
 
 List *

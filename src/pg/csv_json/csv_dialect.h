@@ -16,6 +16,10 @@ typedef struct DeclaredFields
 	bool		is_copy;		/* is the first line data unless it has names? */
 } DeclaredFields;
 
+/* Returns the first of some files that is not blank, as pandas leaves one for no data. */
+extern const MatchedFile *csv_dialect_choose_file(ObjectStore *store, FileList files,
+												  List *options);
+
 /*
  * Returns a palloc'd copy of the options for text_file_open(), to which delimiter, header and, if
  * necessary, skip have been added unless they were given.  Raises 22P04 if the file has two

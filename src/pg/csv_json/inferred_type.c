@@ -124,6 +124,14 @@ fits_bigint(const char *text, const NumberShape *shape)
 		strcmp(text, *text == '-' ? "-9223372036854775808" : "9223372036854775807") <= 0;
 }
 
+/* pandas and DuckDB write inf, and R writes Inf. */
+static bool
+is_infinite(const char *text)
+{
+	text += *text == '-';
+	return strcmp(text, "Infinity") == 0 || strcmp(text, "inf") == 0 || strcmp(text, "Inf") == 0;
+}
+
 static bool
 inferred_type_fits(const char *text, Oid type, int32 typmod)
 {
@@ -140,7 +148,7 @@ inferred_type_fits(const char *text, Oid type, int32 typmod)
 			return is_number(text, &shape) && fits_bigint(text, &shape);
 		case FLOAT8OID:
 			return is_number(text, &shape) ? fits_double(text, &shape) :
-				strcmp(text, "NaN") == 0 || strcmp(text + (*text == '-'), "Infinity") == 0;
+				strcmp(text, "NaN") == 0 || is_infinite(text);
 		case NUMERICOID:
 			return is_number(text, &shape) && !shape.has_exponent &&
 				(typmod < 0 || (shape.scale <= scale && shape.integer_digits <= precision - scale));
@@ -197,8 +205,8 @@ find_null_marker(const char *text)
 bool
 inferred_type_is_special(const char *text)
 {
-	return find_null_marker(text) != NULL || strcmp(text, "NaN") == 0 ||
-		strcmp(text + (*text == '-'), "Infinity") == 0;
+	return find_null_marker(text) != NULL || strcmp(text, "NaN") == 0 || is_infinite(text) ||
+		strcmp(text + (*text == '-'), "infinity") == 0;
 }
 
 /* Notes a number.  Returns true if the column has both 1.1 and 1.10, which a number would merge. */

@@ -164,6 +164,8 @@ json_member_text(const JsonMember *member)
 
 /* ---- columns ---- */
 
+#define LIKENESSES 256
+
 typedef struct JsonColumn
 {
 	LakeBytes	name;
@@ -176,6 +178,8 @@ typedef struct JsonColumn
 	JsonFields *attributes;		/* of a composite type */
 	uint64		matched_line;	/* the last one with a key for this column */
 	LakeBytes	matched_key;	/* valid while that line is parsed */
+	int			likeness;		/* of its name */
+	char	   *lookalike;		/* a key of the current line without a column */
 } JsonColumn;
 
 struct JsonFields
@@ -188,6 +192,8 @@ struct JsonFields
 	int			expected;		/* the column after the last match */
 	char		unused_key[NAMEDATALEN];
 	char	  **values;
+	bool		has_likeness[LIKENESSES];	/* for the wanted columns */
+	bool		has_lookalike;
 };
 
 typedef struct ArrayLiteral
@@ -241,6 +247,20 @@ describe_type(JsonColumn *column, Oid type)
 	}
 }
 
+/* Returns a hash that is the same for names that column_names_look_alike() accepts. */
+static int
+likeness(LakeBytes name)
+{
+	unsigned	hash = 0;
+
+	for (size_t i = 0; i < name.len; i++)
+	{
+		if (name.data[i] != '_' && name.data[i] != '-' && name.data[i] != ' ')
+			hash = hash * 31 + (name.data[i] | ('a' - 'A'));
+	}
+	return hash % LIKENESSES;
+}
+
 JsonFields *
 json_fields_create(int count, const char *const *names, const Oid *types, bool rejects_unknown)
 {
@@ -254,8 +274,11 @@ json_fields_create(int count, const char *const *names, const Oid *types, bool r
 	{
 		fields->columns[i].name = text_as_bytes(names[i]);
 		name_index_add(&fields->names, names[i], i);
-		if (OidIsValid(types[i]))
-			describe_type(&fields->columns[i], types[i]);
+		if (!OidIsValid(types[i]))
+			continue;
+		describe_type(&fields->columns[i], types[i]);
+		fields->columns[i].likeness = likeness(fields->columns[i].name);
+		fields->has_likeness[fields->columns[i].likeness] = true;
 	}
 	for (int i = 0; i < count && !rejects_unknown; i++)
 		name_index_add(&fields->names, column_names_original(names[i]), i);
@@ -418,6 +441,38 @@ find_column(const JsonFields *fields, LakeBytes key)
 	return may_fold ? find_similar_column(fields, key) : NULL;
 }
 
+/* Notes the columns whose name a key without a column may be another spelling of. */
+static void
+note_lookalike(JsonFields *fields, LakeBytes key)
+{
+	int			hash = likeness(key);
+
+	for (int i = 0; fields->has_likeness[hash] && i < fields->count; i++)
+	{
+		JsonColumn *column = &fields->columns[i];
+
+		if (column->is_wanted && column->likeness == hash &&
+			column_names_look_alike((const char *) column->name.data, copy_text(key)))
+		{
+			column->lookalike = copy_text(key);
+			fields->has_lookalike = true;
+		}
+	}
+}
+
+/* Raises an error if the record has a column's value only under such a key. */
+static void
+check_lookalikes(JsonFields *fields)
+{
+	fields->has_lookalike = false;
+	for (JsonColumn *column = fields->columns; column < fields->columns + fields->count; column++)
+	{
+		if (column->lookalike != NULL && column->matched_line != fields->line)
+			column_names_report_unmatched(copy_text(column->name), column->lookalike);
+		column->lookalike = NULL;
+	}
+}
+
 /*
  * Stores a member in its column.  Keys usually come in the order of the
  * columns, so trying the next column first saves a hash lookup.
@@ -442,6 +497,8 @@ assign_member(void *arg, const JsonMember *member)
 		if (fields->unused_key[0] == '\0' && member->token != JSON_TOKEN_NULL)
 			memcpy(fields->unused_key, key.data,
 				   pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1));
+		if (member->token != JSON_TOKEN_NULL)
+			note_lookalike(fields, key);
 		return;
 	}
 	if (column->matched_line == fields->line && column->is_wanted &&
@@ -470,6 +527,8 @@ json_fields_parse(JsonFields *fields, const char *line, int len, char **values)
 	fields->expected = 0;
 	fields->line++;
 	json_record_visit(line, len, assign_member, fields);
+	if (fields->has_lookalike)
+		check_lookalikes(fields);
 }
 
 bool

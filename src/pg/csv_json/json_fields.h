@@ -44,7 +44,8 @@ extern JsonFields *json_fields_create(int count, const char *const *names, const
 /*
  * For each key of a record, sets its element of values[] to a string for the column's input
  * function, or to NULL.  The conversions are those of json_populate_record(), including arrays and
- * composite types.  Otherwise like json_record_visit().
+ * composite types.  Raises 42703 if the record lacks a column, but has a key without one that looks
+ * like it.  Otherwise like json_record_visit().
  */
 extern void json_fields_parse(JsonFields *fields, const char *line, int len, char **values);
 

@@ -65,9 +65,36 @@ weigh(KindEvidence *evidence, const EvidenceSource *source, SpelledKind kind, co
 		evidence->refuted |= possible & ~value->readings;
 		evidence->decisive = make_witness(source, text);
 	}
-	if (value->is_ambiguous && evidence->ambiguous == NULL &&
-		!(kind == SPELLED_NUMBER && text_spelling_assumes(&source->spelling, text)))
-		evidence->ambiguous = make_witness(source, text);
+}
+
+/* Notes a value with several readings.  Among integers, 1.000 is as likely a thousand as one. */
+static void
+note_ambiguous(SpellingEvidence *evidence, const EvidenceSource *source, SpelledKind kind,
+			   const char *text)
+{
+	KindEvidence *own = &evidence->kinds[kind];
+
+	if (kind == SPELLED_DATE || evidence->is_integer || !source->spelling.prefers_point ||
+		strchr(text, ',') != NULL)
+	{
+		if (own->ambiguous == NULL)
+			own->ambiguous = make_witness(source, text);
+	}
+	else if (!source->spelling.assumes_point)
+	{
+		if (own->preferred == NULL)
+			own->preferred = make_witness(source, text);
+		if (own->padded == NULL && text[strlen(text) - 1] == '0')
+			own->padded = make_witness(source, text);
+	}
+}
+
+static inline bool
+is_small_integer(const char *text)
+{
+	size_t		digits = strspn(text += *text == '-', "0123456789");
+
+	return digits > 0 && digits <= 3 && text[digits] == '\0';
 }
 
 const char *
@@ -78,6 +105,8 @@ spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source, 
 
 	if (text[strspn(text, " ")] == '\0')
 		return "";
+	if (!evidence->kinds[SPELLED_NUMBER].has_small_integer && !source->spelling.assumes_point)
+		evidence->kinds[SPELLED_NUMBER].has_small_integer = is_small_integer(text);
 	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
 	{
 		KindEvidence *own = &evidence->kinds[kind];
@@ -90,6 +119,8 @@ spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source, 
 			(evidence->is_declared || !is_code(known, kind, text, &value)))
 		{
 			weigh(own, source, kind, text, &value);
+			if (value.is_ambiguous)
+				note_ambiguous(evidence, source, kind, text);
 			plain = pstrdup(value.plain);
 		}
 		else if (!evidence->is_declared && !inferred_type_is_special(text))
@@ -122,13 +153,18 @@ spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence,
 			total->refuted |= own->refuted;
 		total->contrary = first_witness(total->contrary, own->contrary, column);
 		total->ambiguous = first_witness(total->ambiguous, own->ambiguous, column);
+		total->preferred = first_witness(total->preferred, own->preferred, column);
+
+		/* A program that writes fractions as 1.200 would not write 3, but 3.000. */
+		if (own->has_small_integer)
+			total->ambiguous = first_witness(total->ambiguous, own->padded, column);
 	}
 }
 
 static bool
 is_undecided(const SpellingEvidence *all, SpelledKind kind)
 {
-	return all->kinds[kind].ambiguous != NULL &&
+	return (all->kinds[kind].ambiguous != NULL || all->kinds[kind].preferred != NULL) &&
 		pg_popcount32(spelling_readings_of(kind) & ~all->kinds[kind].refuted) > 1;
 }
 
@@ -147,24 +183,35 @@ describe_witness(void *arg)
 	errcontext("line %llu, column %s", (unsigned long long) witness->line, witness->column);
 }
 
+static void
+report_witness(Witness *witness, SpelledKind kind, bool is_contrary)
+{
+	ErrorContextCallback callback = {NULL, describe_witness, witness};
+	LakeErrorContext error_context;
+
+	lake_context_push(&error_context, "sampling file", witness->location);
+	callback.previous = error_context_stack;
+	error_context_stack = &callback;
+	if (is_contrary)
+		text_spelling_report_contrary(kind, witness->text);
+	text_spelling_report_ambiguous(kind, witness->text);
+}
+
+void
+spelling_evidence_check_contrary(const SpellingEvidence *all, SpelledKind kind)
+{
+	if (all->kinds[kind].contrary != NULL)
+		report_witness(all->kinds[kind].contrary, kind, true);
+}
+
 void
 spelling_evidence_check(const SpellingEvidence *all)
 {
 	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
 	{
-		const KindEvidence *total = &all->kinds[kind];
-		Witness    *witness = total->contrary != NULL ? total->contrary : total->ambiguous;
-		ErrorContextCallback callback = {NULL, describe_witness, witness};
-		LakeErrorContext error_context;
-
-		if (total->contrary == NULL && !is_undecided(all, kind))
-			continue;
-		lake_context_push(&error_context, "sampling file", witness->location);
-		callback.previous = error_context_stack;
-		error_context_stack = &callback;
-		if (total->contrary != NULL)
-			text_spelling_report_contrary(kind, witness->text);
-		text_spelling_report_ambiguous(kind, witness->text);
+		spelling_evidence_check_contrary(all, kind);
+		if (all->kinds[kind].ambiguous != NULL && is_undecided(all, kind))
+			report_witness(all->kinds[kind].ambiguous, kind, false);
 	}
 }
 
@@ -173,6 +220,11 @@ spelling_evidence_options(const SpellingEvidence *all, List *options)
 {
 	options = list_copy(options);
 	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
-		text_spelling_record(&options, kind, ~all->kinds[kind].refuted);
+	{
+		bool		is_preferred = is_undecided(all, kind) && all->kinds[kind].ambiguous == NULL;
+
+		text_spelling_record(&options, kind,
+							 is_preferred ? READING_POINT : ~all->kinds[kind].refuted);
+	}
 	return options;
 }

@@ -27,11 +27,17 @@ typedef struct KindEvidence
 	Witness    *decisive;		/* the last value that added to them */
 	Witness    *contrary;		/* the first that only they would fit */
 	Witness    *ambiguous;		/* the first with several readings */
+
+	/* For TextSpelling.prefers_point */
+	Witness    *preferred;		/* the first such as 1.234 */
+	Witness    *padded;			/* the first such as 1.200 */
+	bool		has_small_integer;
 } KindEvidence;
 
 typedef struct SpellingEvidence
 {
 	bool		is_declared;	/* keep other values from excluding a kind? */
+	bool		is_integer;		/* is it declared so? */
 	KindEvidence kinds[SPELLED_KINDS];
 } SpellingEvidence;
 
@@ -57,6 +63,9 @@ extern bool spelling_evidence_is_lacking(const SpellingEvidence *all);
 
 /* Raises the error of text_spelling_apply() for such a value, or for a contrary one. */
 extern void spelling_evidence_check(const SpellingEvidence *all);
+
+/* Likewise, only for a contrary value of one kind. */
+extern void spelling_evidence_check_contrary(const SpellingEvidence *all, SpelledKind kind);
 
 /* Returns a copy of options, with those that the evidence decides. */
 extern List *spelling_evidence_options(const SpellingEvidence *all, List *options);

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "pg/config/option_value.h"
 #include "pg/csv_json/fast_line.h"
+#include "pg/csv_json/inferred_type.h"
 #include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_spelling.h"
 #include "pg/util/compat.h"
@@ -366,8 +367,9 @@ text_file_next(TextFile *file, bool skips_blank)
 			return false;
 		file->line = file->copy->line_buf.data;
 		file->line_len = file->copy->line_buf.len;
-		if (!(skips_blank && is_blank(file, follows_empty)) &&
-			!(file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0))
+		if (skips_blank && is_blank(file, follows_empty))
+			file->unused_rows += file->field_count > 1;
+		else if (!(file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0))
 			break;
 	}
 	if (file->is_spaced)
@@ -381,6 +383,7 @@ text_file_next_header(TextFile *file)
 	file->is_spaced = false;
 	if (!text_file_next(file, true))
 		return false;
+	file->header_line = text_file_line(file);
 	file->is_spaced = file->field_count > 1;
 	for (int i = 1; i < file->field_count; i++)
 		file->is_spaced &= file->fields[i] != NULL && file->fields[i][0] == ' ';
@@ -391,6 +394,33 @@ uint64
 text_file_line(const TextFile *file)
 {
 	return file->copy->cur_lineno;
+}
+
+bool
+text_file_hint_delimiter(const char *text, const char *delimiter)
+{
+	const char *other = strpbrk(text, DELIMITERS);
+
+	if (other == NULL || *other == delimiter[0])
+		return false;
+	if (*other == '\t')
+		errhint("If the fields are separated by tabs, set the option delimiter to a tab.");
+	else
+		errhint("If the fields are separated by \"%c\", set the option delimiter to that.", *other);
+	return true;
+}
+
+/* Adds the hint for a line of the wrong width.  null_padding would load a comment as a row. */
+static int
+hint_width(const TextFile *file, bool is_short)
+{
+	if (file->line[0] == '#')
+		return errhint("Comments are skipped only above the header. Remove the line if it is one.");
+	if (file->field_count == 1 && text_file_hint_delimiter(file->line, file->copy->opts.delim))
+		return 0;
+	if (is_short)
+		return errhint("To accept short lines and trailing delimiters, set the option null_padding.");
+	return errhint("If the file begins with a title, set the option skip to the number of its lines. Otherwise check the options delimiter and quote.");
 }
 
 void
@@ -406,9 +436,61 @@ text_file_check_width(const TextFile *file, int width)
 				errmsg_plural("line has %d field instead of %d", "line has %d fields instead of %d",
 							  file->field_count, file->field_count, width),
 				errdetail("The delimiter is \"%s\".", file->copy->opts.delim),
-				used <= width ?
-				errhint("To accept short lines and trailing delimiters, set the option null_padding.") :
-				errhint("If the file begins with a title, set the option skip to the number of its lines. Otherwise check the options delimiter and quote."));
+				hint_width(file, used <= width));
+}
+
+bool
+text_file_is_total(const char *value)
+{
+	static const char *const labels[] = {
+		"total", "totals", "subtotal", "grand total", "sum", "summe", "gesamt", "gesamtsumme",
+		"gesamtergebnis", "ergebnis", "zwischensumme", "somme", "sous-total", "totale", "totaal"
+	};
+
+	value += strspn(value, " ");
+	if (strchr("tsgezTSGEZ", value[0]) == NULL)
+		return false;
+	for (int i = 0; i < lengthof(labels); i++)
+	{
+		size_t		length = strlen(labels[i]);
+
+		if (pg_strncasecmp(value, labels[i], length) == 0 && strchr(" :", value[length]) != NULL)
+			return true;
+	}
+	return false;
+}
+
+bool
+text_file_may_have_units(const TextFile *file)
+{
+	return file->header_line > 0 && text_file_line(file) == file->header_line + 1 &&
+		file->field_count > 1 && strpbrk(file->line, "0123456789") == NULL;
+}
+
+int
+text_file_hint_totals(void)
+{
+	return errhint("If the line has totals, remove it. To load it as a row, declare the column as text.");
+}
+
+int
+text_file_hint_units(uint64 line)
+{
+	return errhint("If the line has units, remove it, or declare the columns in the order of the file and set the option header to false and skip to %llu.",
+				   (unsigned long long) line);
+}
+
+void
+text_file_hint_label(const TextFile *file, const char *value)
+{
+	if (value == NULL || file->is_json ||
+		(geterrcode() != ERRCODE_INVALID_TEXT_REPRESENTATION &&
+		 geterrcode() != ERRCODE_INVALID_DATETIME_FORMAT))
+		return;
+	if (text_file_is_total(value))
+		text_file_hint_totals();
+	else if (text_file_may_have_units(file) && !inferred_type_is_special(value))
+		text_file_hint_units(text_file_line(file));
 }
 
 void
@@ -427,6 +509,7 @@ text_file_error_context(void *arg)
 	unsigned long long line = file->copy->cur_lineno;
 
 	text_file_hint();
+	text_file_hint_label(file, file->value);
 	if (file->column == NULL)
 		errcontext("line %llu", line);
 	else

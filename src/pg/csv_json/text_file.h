@@ -17,6 +17,9 @@
 
 #define UTF8_BOM "\xEF\xBB\xBF"
 
+/* The usual ones, in order of preference */
+#define DELIMITERS ",\t;|"
+
 typedef struct TextFile
 {
 	/* The current line or JSON record, in the database encoding */
@@ -27,6 +30,8 @@ typedef struct TextFile
 
 	/* The caller may set these at any time. */
 	const char *column;			/* for text_file_error_context() */
+	const char *value;			/* likewise */
+	uint64		unused_rows;	/* how many have been skipped */
 	JsonStream	json;
 	bool		is_partial;		/* does the input end before the file does? */
 	bool		is_spaced;		/* does a space follow each delimiter? */
@@ -43,6 +48,7 @@ typedef struct TextFile
 	bool		keeps_unused_rows;
 	bool		has_begun;
 	int			longest_line;
+	uint64		header_line;	/* its number, or 0 */
 } TextFile;
 
 /* Raises COPY's errors for invalid options. */
@@ -96,6 +102,22 @@ extern void text_file_check_width(const TextFile *file, int width);
 
 /* For error context callbacks: names the option that may cure an invalid byte or date. */
 extern void text_file_hint(void);
+
+/* Likewise, names the cause if a value, which may be NULL, is invalid because it is a label. */
+extern void text_file_hint_label(const TextFile *file, const char *value);
+
+/* Is a value the label of a row of totals? */
+extern bool text_file_is_total(const char *value);
+
+/* Could the current line have the units of the columns?  It follows the header, without digits. */
+extern bool text_file_may_have_units(const TextFile *file);
+
+/* Add the hints for those two kinds of line to an error. */
+extern int	text_file_hint_totals(void);
+extern int	text_file_hint_units(uint64 line);
+
+/* Adds a hint and returns true if text, which is one field, has another usual delimiter. */
+extern bool text_file_hint_delimiter(const char *text, const char *delimiter);
 
 /* An error context callback that shows the line and column of a TextFile. */
 extern void text_file_error_context(void *file);

@@ -28,8 +28,19 @@
 #define SAMPLE_BYTES	(32 << 20)
 #define MAX_SHARES		32
 
+/* Lines that are not data, although they have the width of the others */
+typedef enum LabelKind
+{
+	LABEL_TOTALS,
+	LABEL_UNITS,
+	LABEL_HEADER
+} LabelKind;
+
+#define LABEL_KINDS 3
+
 typedef struct ColumnSample
 {
+	Witness    *labels[LABEL_KINDS];	/* the first of each, which evidence omits */
 	TypeEvidence evidence;
 	SpellingEvidence spelling;
 	JsonTokenType token;		/* JSON: the kind of its values */
@@ -121,10 +132,47 @@ add_header(TextSample *sample, const TextFile *file)
 	return columns;
 }
 
+/* Does a line repeat the header, as in files that were concatenated? */
+static bool
+repeats_header(const TextSample *sample, const TextFile *file, const int *columns, int width)
+{
+	if (columns == NULL || file->field_count != width)
+		return false;
+	for (int i = 0; i < width; i++)
+	{
+		if (!strings_equal(file->fields[i], sample->keys[columns[i]]))
+			return false;
+	}
+	return true;
+}
+
+/* Sets a value aside for check_labels().  Returns false if it need not be text. */
+static bool
+add_label(TextSample *sample, ColumnSample *column, LabelKind kind, const char *text)
+{
+	TypeEvidence alone = {0};
+
+	inferred_type_add(&alone, text, false);
+	if (text[strspn(text, " ")] == '\0' || inferred_type_is_special(text) ||
+		inferred_type_of_values(&alone) != TEXTOID)
+		return false;
+	if (column->labels[kind] == NULL)
+	{
+		column->labels[kind] = lake_alloc(sample->arena, sizeof(Witness));
+		*column->labels[kind] = (Witness) {lake_strdup(sample->arena, text),
+										   sample->source.location,
+										   text_file_line(sample->source.file)};
+	}
+	return true;
+}
+
 /* Adds a line.  columns is the result of add_header() for width fields, or NULL. */
 static void
 add_fields(TextSample *sample, const TextFile *file, const int *columns, int width)
 {
+	bool		is_header = repeats_header(sample, file, columns, width);
+	bool		is_units = text_file_may_have_units(file);
+
 	if (columns == NULL)
 	{
 		bool		may_widen = sample->count == 0 || file->pads_lines;
@@ -136,8 +184,15 @@ add_fields(TextSample *sample, const TextFile *file, const int *columns, int wid
 	text_file_check_width(file, width);
 	for (int i = 0; i < Min(width, file->field_count); i++)
 	{
-		if (file->fields[i] != NULL)
-			add_text(sample, &sample->columns[columns != NULL ? columns[i] : i], file->fields[i]);
+		ColumnSample *column = &sample->columns[columns != NULL ? columns[i] : i];
+		const char *text = file->fields[i];
+		LabelKind	kind = is_header ? LABEL_HEADER : is_units ? LABEL_UNITS : LABEL_TOTALS;
+
+		if (text == NULL ||
+			((kind != LABEL_TOTALS || text_file_is_total(text)) &&
+			 add_label(sample, column, kind, text)))
+			continue;
+		add_text(sample, column, text);
 	}
 }
 
@@ -247,6 +302,8 @@ sample_files(ObjectStore *store, FileList files, int sample_size, bool is_json, 
 		LakeErrorContext error_context;
 		MemoryContext caller;
 
+		if (!is_json && count == 1)
+			source = csv_dialect_choose_file(store, files, options);
 		lake_context_push(&error_context, "sampling file", source->location);
 		if (!is_json && sample->count == 0)
 		{
@@ -285,7 +342,8 @@ check_null_markers(const TextSample *sample, const TextLayout *layout)
 		const TypeEvidence *evidence = &sample->columns[i].evidence;
 		Oid			type = inferred_type_of_values(evidence);
 
-		if (evidence->null_marker != NULL && type != TEXTOID)
+		if (evidence->null_marker != NULL && type != TEXTOID &&
+			sample->columns[i].labels[LABEL_UNITS] == NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
 					errmsg("value \"%s\" of column \"%s\" could be text or a missing value",
@@ -293,6 +351,57 @@ check_null_markers(const TextSample *sample, const TextLayout *layout)
 					errdetail("The other values of the column have type %s.", format_type_be(type)),
 					errhint("Set the option null to '%s', or declare the columns.",
 							evidence->null_marker));
+	}
+}
+
+static void
+report_label(const Witness *label, LabelKind kind, const TextColumn *column)
+{
+	LakeErrorContext error_context;
+
+	lake_context_push(&error_context, "sampling file", label->location);
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+			errmsg("value \"%s\" of column \"%s\" could be a label or data",
+				   label->text, column->name),
+			errdetail("The other values of the column have type %s.", format_type_be(column->type)),
+			kind == LABEL_TOTALS ? text_file_hint_totals() :
+			kind == LABEL_UNITS ? text_file_hint_units(label->line) :
+			errhint("The line repeats the header. Remove it, or declare the columns as text."),
+			errcontext("line %llu, column %s", (unsigned long long) label->line, column->name));
+}
+
+/* A first row without digits is likely to be data if most of its words are in columns of text. */
+static bool
+has_units(const TextSample *sample, const TextLayout *layout)
+{
+	int			votes = 0;
+
+	for (int i = 0; i < sample->count; i++)
+	{
+		if (sample->columns[i].labels[LABEL_UNITS] != NULL)
+			votes += layout->columns[i].type != TEXTOID ? 1 : -1;
+	}
+	return votes > 0;
+}
+
+/* As data, a line of totals or units would add a row, and turn numbers into text. */
+static void
+check_labels(const TextSample *sample, TextLayout *layout)
+{
+	bool		are_units = has_units(sample, layout);
+
+	for (int i = 0; i < sample->count; i++)
+	{
+		for (LabelKind kind = 0; kind < LABEL_KINDS; kind++)
+		{
+			if (sample->columns[i].labels[kind] == NULL || layout->columns[i].type == TEXTOID)
+				continue;
+			if (kind != LABEL_UNITS || are_units)
+				report_label(sample->columns[i].labels[kind], kind, &layout->columns[i]);
+			layout->columns[i].type = TEXTOID;
+			layout->columns[i].typmod = -1;
+		}
 	}
 }
 
@@ -318,6 +427,7 @@ text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, Li
 		sample = sample_files(store, files, sample_size, is_json, layout->options, NIL);
 		layout = make_layout(sample);
 	}
+	check_labels(sample, layout);
 	check_null_markers(sample, layout);
 	return layout;
 }

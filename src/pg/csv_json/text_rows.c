@@ -5,6 +5,7 @@
 
 #include "mb/pg_wchar.h"
 #include "parser/parse_coerce.h"
+#include "utils/pg_locale.h"
 
 #include "base/text.h"
 #include "compute/hive_partition.h"
@@ -338,9 +339,25 @@ is_plain(const TextRows *rows, const RowColumn *column, const char *text)
 		return column->is_inferred ?
 			fast_input_is_iso(text, column->type) : spelling_begins_with_year(text);
 	points = text_spelling_count_points(text);
-	return points == 0 || (points == 1 && !column->is_integer &&
-						   (spelling->assumes_point ||
-							(spelling->known.readings & READING_COMMA) == 0));
+	if (points != 1 || column->is_integer)
+		return points == 0;
+	if (spelling->assumes_point || (spelling->known.readings & READING_COMMA) == 0)
+		return true;
+
+	/* A separator of thousands would have three digits after it. */
+	return (spelling->known.readings & READING_POINT) != 0 && strlen(strchr(text, '.') + 1) != 3;
+}
+
+/* The type money expects the decimal mark of lc_monetary, and ignores a separator of thousands. */
+static char *
+money_input(char *plain)
+{
+	const char *mark = PGLC_localeconv()->mon_decimal_point;
+	char	   *point = strchr(plain, '.');
+
+	if (point != NULL && strlen(mark) == 1)
+		*point = mark[0];
+	return plain;
 }
 
 char *
@@ -348,13 +365,15 @@ text_rows_input(TextRows *rows, int index)
 {
 	const RowColumn *column = &rows->columns[index];
 	char	   *text = rows->values[index];
+	char	   *plain;
 
 	if (text != NULL && text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
 		text[strspn(text, " ")] == '\0')
 		return NULL;
-	if (!is_spelled(rows, index) || is_plain(rows, column, text))
+	if (!is_spelled(rows, index) || (column->type != CASHOID && is_plain(rows, column, text)))
 		return text;
-	return text_spelling_apply(&rows->spelling, column->kind, column->is_integer, text);
+	plain = text_spelling_apply(&rows->spelling, column->kind, column->is_integer, text);
+	return column->type == CASHOID && plain != text ? money_input(plain) : plain;
 }
 
 /* ---- the keys of JSON records ---- */

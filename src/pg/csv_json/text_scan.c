@@ -122,7 +122,7 @@ survey_file(void *arg, SpelledKind kind)
 	MatchedFile source = scan->merger->source;
 	TextSurvey	survey = {
 		scan->store, {1, &source}, table->is_json, table->options, scan->text->count,
-		scan->text->keys, .undecided = spelling_readings_of(kind)
+		scan->text->keys
 	};
 	Oid		   *types = palloc_array(Oid, table->column_count);
 
@@ -132,7 +132,7 @@ survey_file(void *arg, SpelledKind kind)
 		if (is_in_records(table, &table->columns[i]))
 			*types++ = table->columns[i].type;
 	}
-	return text_survey(&survey);
+	return text_survey_all(&survey, kind);
 }
 
 static void
@@ -237,7 +237,11 @@ append_row(TextScan *scan, RowBuffer *rows)
 
 		file->column = column->declared->name;
 		if (column->declared->source == SOURCE_CONTENTS)
+		{
+			file->value = scan->text->values[column->position];
 			append_value(column, text_rows_input(scan->text, column->position), &out[i]);
+			file->value = NULL;
+		}
 		else
 			append_constant(scan, column, scan->schema.fields[i].type, &out[i]);
 	}

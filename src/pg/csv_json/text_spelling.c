@@ -72,13 +72,15 @@ TextSpelling
 text_spelling_of(List *options)
 {
 	const char *thousands = options_find(options, "thousands_separator");
+	const char *delimiter = options_find_local(options, "delimiter");
 	unsigned	numbers = number_readings(options, thousands);
 	unsigned	dates = chosen_readings(options, "date_order", SPELLED_DATE, "DMY, MDY and YMD");
 
 	return (TextSpelling) {
 		.known = {numbers | dates, thousands},
 		.assumes_point = numbers == READINGS_OF_NUMBERS &&
-			!strings_equal(options_find_local(options, "delimiter"), ";")
+			(delimiter == NULL || strcmp(delimiter, ",") == 0),
+		.prefers_point = numbers == READINGS_OF_NUMBERS && !strings_equal(delimiter, ";")
 	};
 }
 
@@ -100,7 +102,7 @@ text_spelling_kind(Oid type, SpelledKind *kind)
 	*kind = type == DATEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID ?
 		SPELLED_DATE : SPELLED_NUMBER;
 	return *kind == SPELLED_DATE || type == INT2OID || type == INT4OID || type == INT8OID ||
-		type == FLOAT4OID || type == FLOAT8OID || type == NUMERICOID;
+		type == FLOAT4OID || type == FLOAT8OID || type == NUMERICOID || type == CASHOID;
 }
 
 void

@@ -16,11 +16,14 @@ typedef struct TextSpelling
 
 	/*
 	 * Is 1.200 a fraction although no option says so?  Spreadsheets that use
-	 * a decimal comma separate their fields with semicolons.
+	 * a decimal comma do not separate their fields with commas.
 	 */
 	bool		assumes_point;
 
-	/* If set, searches the file for what decides a value with two readings. */
+	/* Is it one if a survey finds no sign of a decimal comma? */
+	bool		prefers_point;
+
+	/* If set, searches the files for what decides a value with two readings. */
 	List	   *(*survey) (void *arg, SpelledKind kind);
 	void	   *survey_arg;
 } TextSpelling;

@@ -3,7 +3,7 @@
  */
 #include "postgres.h"
 
-#include "port/pg_bitutils.h"
+#include "catalog/pg_type.h"
 
 #include "pg/config/option_value.h"
 #include "pg/csv_json/spelling_evidence.h"
@@ -28,6 +28,7 @@ typedef struct SurveyState
 	SpellingEvidence total;		/* of earlier files */
 	KeyUsage	usage;
 	bool		uses_other_fields;
+	bool		reads_all;
 	bool		is_done;
 } SurveyState;
 
@@ -67,7 +68,8 @@ combine(SurveyState *state)
 	{
 		SpellingEvidence *field = &state->fields[i];
 
-		field->kinds[SPELLED_NUMBER].ambiguous = field->kinds[SPELLED_DATE].ambiguous = NULL;
+		for (KindEvidence *own = field->kinds; own < field->kinds + SPELLED_KINDS; own++)
+			own->ambiguous = own->preferred = own->padded = NULL;
 		spelling_evidence_merge(&total, field, NULL);
 	}
 	return total;
@@ -78,11 +80,9 @@ has_seen_enough(SurveyState *state)
 {
 	const TextSurvey *survey = state->survey;
 	SpellingEvidence total = combine(state);
-	unsigned	refuted = total.kinds[SPELLED_NUMBER].refuted | total.kinds[SPELLED_DATE].refuted;
 
 	text_rows_add_usage(state->rows, &state->usage);
-	return !spelling_evidence_is_lacking(&total) &&
-		pg_popcount32(survey->undecided & ~refuted) <= 1 &&
+	return !state->reads_all && !spelling_evidence_is_lacking(&total) &&
 		!(survey->checks_keys && key_usage_find_missing(&state->usage, survey->count) >= 0);
 }
 
@@ -138,10 +138,12 @@ prepare_columns(SurveyState *state)
 
 	for (int i = 0; i < survey->count; i++)
 	{
+		Oid			type = getBaseType(survey->types[i]);
 		SpelledKind kind;
 
-		if (!text_spelling_kind(getBaseType(survey->types[i]), &kind))
+		if (!text_spelling_kind(type, &kind))
 			continue;
+		state->columns[i].is_integer = type == INT2OID || type == INT4OID || type == INT8OID;
 		state->columns[i].is_declared = true;
 		state->columns[i].kinds[SPELLED_NUMBER].is_excluded = kind != SPELLED_NUMBER;
 		state->columns[i].kinds[SPELLED_DATE].is_excluded = kind != SPELLED_DATE;
@@ -150,8 +152,8 @@ prepare_columns(SurveyState *state)
 	return is_needed;
 }
 
-List *
-text_survey(const TextSurvey *survey)
+static SurveyState
+run_survey(const TextSurvey *survey, bool reads_all)
 {
 	const char *delimiter = options_find_local(survey->options, "delimiter");
 	SurveyState state = {
@@ -160,7 +162,8 @@ text_survey(const TextSurvey *survey)
 		.fields = palloc0_array(SpellingEvidence, MaxHeapAttributeNumber),
 
 		/* Between commas, a field such as "1,2" is more likely a list than a number. */
-		.uses_other_fields = !survey->is_json && delimiter != NULL && strcmp(delimiter, ",") != 0
+		.uses_other_fields = !survey->is_json && delimiter != NULL && strcmp(delimiter, ",") != 0,
+		.reads_all = reads_all
 	};
 	bool		is_valid = true;
 
@@ -182,5 +185,25 @@ text_survey(const TextSurvey *survey)
 	}
 	if (survey->checks_keys && is_valid)
 		key_usage_check(&state.usage, survey->count, survey->keys);
+	return state;
+}
+
+List *
+text_survey(const TextSurvey *survey)
+{
+	SurveyState state = run_survey(survey, false);
+
+	return spelling_evidence_options(&state.total, survey->options);
+}
+
+List *
+text_survey_all(const TextSurvey *survey, SpelledKind kind)
+{
+	SurveyState state = run_survey(survey, true);
+	SpellingEvidence declared = {0};
+
+	for (int i = 0; i < survey->count; i++)
+		spelling_evidence_merge(&declared, &state.columns[i], survey->keys[i]);
+	spelling_evidence_check_contrary(&declared, kind);
 	return spelling_evidence_options(&state.total, survey->options);
 }

@@ -7,6 +7,7 @@
 #include "nodes/pg_list.h"
 
 #include "io/file_pattern.h"
+#include "plain_files/spelling.h"
 
 typedef struct TextSurvey
 {
@@ -18,7 +19,6 @@ typedef struct TextSurvey
 	char	   *const *keys;
 	const Oid  *types;
 	bool		checks_keys;	/* call key_usage_check()? */
-	unsigned	undecided;		/* readings to decide among, or 0 */
 } TextSurvey;
 
 /*
@@ -27,5 +27,11 @@ typedef struct TextSurvey
  * column lacks its key.  Bad data is left for the reader to report.
  */
 extern List *text_survey(const TextSurvey *survey);
+
+/*
+ * Likewise, for a later value with two readings.  Reads the files to their end, and raises 22P02 or
+ * 22007 if values of that kind contradict each other, since no reader has compared them.
+ */
+extern List *text_survey_all(const TextSurvey *survey, SpelledKind kind);
 
 #endif							/* LAKE_TEXT_SURVEY_H */

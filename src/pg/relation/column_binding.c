@@ -782,6 +782,31 @@ check_spellings(const LakeRelation *relation, const LakeColumn *column)
 	}
 }
 
+/* Files that spell user_id as userId would otherwise give the column nulls. */
+static void
+check_renamed(const LakeRelation *relation, const LakeField *field)
+{
+	const LakeColumn *similar = NULL;
+
+	for (const LakeColumn *column = relation->columns;
+		 column < relation->columns + relation->column_count; column++)
+	{
+		if (column->field == NULL)
+			continue;
+		if (column->field->id == field->id)
+			return;
+		if (column_names_look_alike(column->field->name, field->name) &&
+			!column_names_are_similar(column->field->name, field->name))
+			similar = column;
+	}
+	if (similar != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_COLUMN),
+				errmsg("field \"%s\" has no column, but could be meant for column \"%s\"",
+					   name_from_lake(field->name), similar->name),
+				errhint("Add a column for the field to foreign table \"%s\".", relation->name));
+}
+
 void
 binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 					 TupleDesc descriptor)
@@ -808,6 +833,8 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		if (scope != NULL && column->field != NULL && is_inferred(scope->table))
 			check_spellings(relation, column);
 	}
+	for (int i = 0; scope != NULL && is_inferred(scope->table) && i < scope->read->field_count; i++)
+		check_renamed(relation, &scope->read->fields[i]);
 	if (scope != NULL &&
 		(relation->branch == NULL || is_inferred(scope->table) || binding_lacks_fields(relation)))
 		extend_schema(relation);
