@@ -110,6 +110,29 @@ class Database:
         change(f"ALTER TABLE @ ADD d {column} DEFAULT {value.replace('id', '1')}")
         refresh("adding a column")
 
+    def check_key(self, name, column, value, options):
+        """Mirrors and tiers tables whose key has such a type, and reads them with and without a queue."""
+        heap, source, tiered = (f"{name}_{suffix}" for suffix in ("heap", "source", "tiered"))
+        as_json = str(options).replace("'", '"')
+
+        def change(statement):
+            for table in heap, source, tiered:
+                self.run(statement.replace("@", table))
+
+        change(f"""CREATE TABLE @ (c {column} PRIMARY KEY, id int, day date NOT NULL);
+            INSERT INTO @ SELECT {value}, id, current_date - id % 2 * 100 FROM generate_series(1, 5000) id""")
+        for table in source, tiered:
+            self.run(f"SELECT lake.mirror('{table}', 'lake', '{as_json}')")
+        self.run(f"SELECT lake.set_tiering('{tiered}', 'day', '30 days')")
+        for statement in ("SELECT", "UPDATE @ SET day = day + 1 WHERE id % 4 = 0", "DELETE FROM @ WHERE id % 6 = 0",
+                          f"UPDATE @ SET c = {value.replace('id', '(-id)')} WHERE id % 10 = 0"):
+            change(statement)
+            self.same(statement, heap, f"{source}_lake", f"{tiered}_lake")
+            self.expect(f"SELECT count(*) FROM {source}_lake", self.value(f"SELECT count(*) FROM {heap}"))
+            self.run("CALL lake.refresh_mirrors()")
+            self.same(statement + " and a refresh", heap, f"{source}_lake", f"{tiered}_lake")
+        self.expect(f"SELECT count(*) FROM ONLY {tiered} WHERE id % 2 = 1", 0)
+
     def check_undo(self, heap, lake, value):
         latest = f"SELECT snapshot_id FROM lake.snapshots('{lake}') ORDER BY committed_at DESC LIMIT 1"
         before = self.value(latest)

@@ -111,5 +111,6 @@ def check_all(db):
     check_strings(db)
     if has_halfvec:
         check_halves(db)
+    db.check_key("list_key", "vector(3)", VALUE, {})
     retypes = ["vector", *["halfvec(3)"] * has_halfvec, "real[]", "vector(3)", "text", "vector(3) USING c::vector"]
     db.check_life_cycle("list", "vector(3)", VALUE, {}, retypes)

@@ -456,13 +456,20 @@ key_probe_mark(KeyProbe *probe, const LakeVector *parts, uint32_t count,
 #define KEYS_PER_WORD	2
 #define MULTIPLIER		UINT64_C(0x9e3779b97f4a7c15)
 
+/* A batch of lists as byte strings */
+typedef struct FlatList
+{
+	LakeBuffer	elements;
+	LakeBytes  *values;			/* BATCH_MAX_ROWS of them */
+} FlatList;
+
 typedef struct HiddenSet
 {
 	LakeArena  *arena;
 	DeleteKeys *keys;
 	LakeBuffer	key_hashes;		/* a uint64_t for each key */
 	LakeValue  *bounds;			/* each field's least and greatest value */
-	bool		has_null;
+	bool		lacks_bounds;	/* because of a NULL, or a type without an order */
 
 	/* Set by hidden_keys_finish() */
 	KeyProbe   *probe;
@@ -470,6 +477,8 @@ typedef struct HiddenSet
 	uint64_t   *words;
 
 	/* Working space for one batch */
+	LakeVector *flat_parts;		/* see flatten_parts() */
+	FlatList   *flat_lists;		/* one for each field; used for lists */
 	LakeVector *candidates;		/* the keys that have passed the filter */
 	uint64_t	hashes[BATCH_MAX_ROWS];
 	uint32_t	rows[BATCH_MAX_ROWS];
@@ -487,15 +496,64 @@ hidden_keys_create(LakeArena *arena, const LakeField *const *fields, int count)
 	buffer_init(&set->key_hashes, arena);
 	set->bounds = lake_alloc_array(arena, 2 * (size_t) count, sizeof *set->bounds);
 	set->candidates = lake_alloc_array(arena, (size_t) count, sizeof *set->candidates);
+	set->flat_parts = lake_alloc_array(arena, (size_t) count, sizeof *set->flat_parts);
+	set->flat_lists = lake_alloc_array(arena, (size_t) count, sizeof *set->flat_lists);
 	for (int i = 0; i < count; i++)
 	{
 		LakeVector *part = &set->candidates[i];
 
+		set->lacks_bounds |= value_form(fields[i]->type) == VALUE_NONE;
 		part->layout = lake_type_layout(fields[i]->type);
+		if (part->layout == VECTOR_LIST)
+		{
+			part->layout = VECTOR_BYTES;
+			buffer_init(&set->flat_lists[i].elements, arena);
+			set->flat_lists[i].values = lake_alloc_array(arena, BATCH_MAX_ROWS, sizeof(LakeBytes));
+		}
 		part->nulls = lake_alloc(arena, BATCH_MAX_ROWS);
 		part->values = lake_alloc_array(arena, BATCH_MAX_ROWS, vector_layout_width(part->layout));
 	}
 	return hidden;
+}
+
+/* Returns a vector in which each listed row has the bytes of a list's elements, except NULLs. */
+static LakeVector
+flatten_list(FlatList *flat, const LakeVector *list, const uint32_t *rows, uint32_t count)
+{
+	const LakeVector *elements = list->children[0];
+	size_t		width = vector_layout_width(elements->layout);
+
+	/* The buffer must neither move while it is filled, nor be NULL. */
+	flat->elements.len = 0;
+	buffer_reserve(&flat->elements, (list->offsets[list->count] - list->offsets[0]) * width + 1);
+	for (uint32_t i = 0; i < count; i++)
+	{
+		size_t		start = flat->elements.len;
+
+		lake_check_interrupts();
+		for (uint32_t j = list->offsets[rows[i]]; j < list->offsets[rows[i] + 1]; j++)
+		{
+			if (!vector_is_null(elements, j))
+				buffer_append(&flat->elements, vector_value(elements, j), width);
+		}
+		flat->values[rows[i]] = (LakeBytes) {flat->elements.data + start, flat->elements.len - start};
+	}
+	return (LakeVector) {
+		.layout = VECTOR_BYTES, .count = list->count, .nulls = list->nulls, .values = flat->values
+	};
+}
+
+/* Returns the parts of the listed rows, with byte strings in place of lists, such as embeddings. */
+static const LakeVector *
+flatten_parts(const HiddenKeys *hidden, const LakeVector *parts, const uint32_t *rows,
+			  uint32_t count)
+{
+	HiddenSet  *set = hidden->set;
+
+	for (int i = 0; i < hidden->field_count; i++)
+		set->flat_parts[i] = parts[i].layout != VECTOR_LIST ? parts[i] :
+			flatten_list(&set->flat_lists[i], &parts[i], rows, count);
+	return set->flat_parts;
 }
 
 /* Inlined for each layout.  Floats are ignored, because equal NaNs can have different bits. */
@@ -556,8 +614,8 @@ extend_bounds(HiddenSet *set, const LakeType *type, const LakeVector *part, uint
 	{
 		LakeValue	value = {0};
 
-		set->has_null |= vector_is_null(part, row);
-		if (set->has_null)
+		set->lacks_bounds |= vector_is_null(part, row);
+		if (set->lacks_bounds)
 			return;
 		lake_value_from_slot(type, vector_value(part, row), &value);
 		for (int side = 0; side < 2; side++)
@@ -578,11 +636,12 @@ hidden_keys_add(HiddenKeys *hidden, const LakeVector *parts, uint32_t count)
 {
 	HiddenSet  *set = hidden->set;
 
+	for (uint32_t i = 0; i < count; i++)
+		set->rows[i] = i;
+	parts = flatten_parts(hidden, parts, set->rows, count);
 	delete_keys_add(set->keys, 0, parts, count);
 	for (int i = 0; i < hidden->field_count; i++)
 		extend_bounds(set, hidden->fields[i]->type, &parts[i], count, &set->bounds[2 * i]);
-	for (uint32_t i = 0; i < count; i++)
-		set->rows[i] = i;
 	hash_rows(hidden, parts, set->rows, count);
 	buffer_append(&set->key_hashes, set->hashes, count * sizeof *set->hashes);
 }
@@ -608,7 +667,7 @@ hidden_keys_finish(HiddenKeys *hidden)
 	set->words = lake_alloc_array(set->arena, set->word_count, sizeof *set->words);
 	for (size_t i = 0; i < count; i++)
 		set->words[(hashes[i] >> 32) * set->word_count >> 32] |= filter_bits(hashes[i]);
-	if (count == 0 || set->has_null)
+	if (count == 0 || set->lacks_bounds)
 		return;
 	for (int i = 0; i < term_count; i++)
 		terms[i] = predicate_leaf(set->arena, i % 2 == 0 ? PREDICATE_GE : PREDICATE_LE,
@@ -643,6 +702,7 @@ hidden_keys_drop(const HiddenKeys *hidden, const LakeVector *parts, uint32_t *se
 	uint32_t	found = 0;
 	uint32_t	left = 0;
 
+	parts = flatten_parts(hidden, parts, selection, count);
 	hash_rows(hidden, parts, selection, count);
 	for (uint32_t i = 0; i < count; i++)
 	{

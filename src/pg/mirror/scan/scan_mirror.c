@@ -35,6 +35,7 @@
 #include "data/read/delete_keys.h"
 #include "io/cache_access.h"
 #include "pg/config/selector.h"
+#include "pg/datum/adapters/extension_type.h"
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_member.h"
@@ -119,6 +120,14 @@ add_key(KeyLoader *loader, TupleTableSlot *entry)
 		row_buffer_cancel_row(loader->rows);
 }
 
+/* Does a column have a lake type that hidden keys can have? */
+static bool
+can_be_key(const LakeColumn *column)
+{
+	return !lake_type_is_nested(column->field->type) ||
+		extension_type_is_embedding(column->field->type, getBaseType(column->type_oid));
+}
+
 /* Returns a loader that converts the queue's columns to lake types, as a refresh would. */
 static KeyLoader
 begin_keys(const LakeRelation *relation, Relation queue)
@@ -138,7 +147,7 @@ begin_keys(const LakeRelation *relation, Relation queue)
 		const LakeColumn *column = attnum > 0 ? &relation->columns[attnum - 1] : NULL;
 
 		loader.attnums[i] = get_attnum(RelationGetRelid(queue), name);
-		if (column == NULL || column->field == NULL || lake_type_is_nested(column->field->type) ||
+		if (column == NULL || column->field == NULL || !can_be_key(column) ||
 			column->type_oid != mirror_column_type(RelationGetRelid(queue), name))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
