@@ -40,6 +40,7 @@ typedef struct FileImport
 	LakeArena  *arena;
 	const WriteOptions *write;
 	const WrittenFile **files;
+	BytesMap	units;			/* from a field's id to its duration_unit in the first file */
 
 	/* the current file */
 	LakeArena  *scratch;
@@ -303,6 +304,21 @@ is_compatible(const ParquetField *source, const LakeType *type)
 	return stored_type_fits(&found, type);
 }
 
+/* A number column counts a duration's units, which the table does not record. */
+static void
+check_unit(FileImport *import, const LakeField *field, const ParquetField *source)
+{
+	LakeBytes	key = {(const uint8_t *) &field->id, sizeof field->id};
+	const int32_t *unit = bytes_map_find(&import->units, key);
+
+	if (unit == NULL)
+		bytes_map_add(&import->units, key,
+					  memcpy(lake_alloc(import->arena, sizeof *unit), &source->duration_unit,
+							 sizeof *unit));
+	else if (*unit != source->duration_unit)
+		reject_field(import, field->id, "does not have the same unit of time in all files");
+}
+
 static void match_struct(FileImport *import, const LakeType *type, const NameMapping *level,
 						 const ParquetField *const *sources, int count);
 
@@ -325,6 +341,7 @@ match_field(FileImport *import, const LakeField *field, const NameMapping *level
 	{
 		ReaderColumn column = {.field = field, .map = {.field = field, .source = source}};
 
+		check_unit(import, field, source);
 		column.converter = vector_converter_create(import->scratch, &column.map, false);
 		if (parquet_node(source)->repeated == 0)
 			stored.bounds = read_bounds(import, &column);
@@ -555,6 +572,7 @@ file_import_describe(LakeArena *arena, ObjectStore *store, const WriteOptions *w
 			lake_throw(LAKE_ERROR_ENCODING, "name of file \"%s\" is not valid UTF-8",
 					   list.files[i].location);
 	}
+	bytes_map_init(&import.units, arena);
 	import.files = lake_alloc_array(arena, (size_t) list.count, sizeof *import.files);
 	footers_visit(arena, store, list, mapping, describe_file, &import);
 	return import.files;

@@ -37,6 +37,9 @@ def check_units(db):
     db.map("counts", "took bigint", "units")
     db.refuse("TABLE counts", "22023", "Declare the column as interval")
     db.refuse(f"CREATE TABLE numbers (id int, took bigint); COPY numbers FROM '{url}' (FORMAT parquet)", "22023")
+    db.run("CREATE TABLE added (id bigint, took bigint) USING iceberg")
+    db.refuse(f"SELECT lake.add_files('added', '{url}')", "22023", "same unit")
+    db.run(f"SELECT lake.add_files('added', '{url}s.parquet')")
     for kind in "bigint", "numeric", "double precision":
         db.map("counts", f"id int, took {kind}", "units/s.parquet")
         db.expect("SELECT bool_and(c.took = extract(epoch FROM w.took)) FROM counts c JOIN wanted w USING (id)", True)

@@ -633,7 +633,8 @@ conversion_find(Conversion *conversion, LakeArena *arena,
 		throw_mismatch(arena, source, type);
 	if (!type->is_interval && type->duration_unit != 0 &&
 		type->duration_unit != source->duration_unit)
-		lake_throw_hint(LAKE_ERROR_INVALID, "Declare the column as interval.",
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Declare the column as interval.  Read any files that have numbers without a unit separately.",
 						"the durations in column \"%s\" do not have the same unit in all files",
 						source_path(arena, source));
 	if (conversion->convert == convert_length &&
