@@ -1,9 +1,11 @@
 /*
  * Writing a Parquet file that belongs to no table.
  */
+#include "base/json_writer.h"
 #include "data/write/parquet_fields.h"
 #include "plain_files/plain_writer.h"
 #include "table/changes.h"
+#include "types/spatial.h"
 
 #define MAX_GROUP_BYTES ((size_t) 128 << 20)
 
@@ -15,9 +17,8 @@ struct PlainWriter
 	ParquetWriter *parquet;
 	OutputFile *output;
 	size_t		memory_limit;
+	KeyValue	metadata[2];	/* for the footer */
 };
-
-static const KeyValue infinity = {PROPERTY_INFINITY, "true"};
 
 static const ParquetWriterOptions defaults = {
 	.level = CODEC_DEFAULT_LEVEL,
@@ -25,9 +26,7 @@ static const ParquetWriterOptions defaults = {
 	.page_bytes = 1 << 20,
 	.page_rows = 20000,
 	.dictionary_bytes = 2 << 20,
-	.created_by = "lakefdw version " LAKE_VERSION,
-	.metadata_count = 1,
-	.metadata = &infinity
+	.created_by = "lakefdw version " LAKE_VERSION
 };
 
 /*
@@ -50,6 +49,44 @@ identify_by_name(const ParquetField *group, const LakeType *type)
 	}
 }
 
+/*
+ * Returns the footer's key "geo", or NULL if no column needs it.  GeoPandas reads only files that
+ * have it.  Any CRS but the default is given as unknown, because the key requires its full
+ * definition.  Parquet's own annotation still has the SRID.
+ *
+ * GeoParquet specification 1.1, "Metadata".
+ */
+static const char *
+describe_geometries(LakeArena *arena, const LakeSchema *schema)
+{
+	LakeJson   *geo = NULL;
+	LakeJson   *columns = NULL;
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const LakeField *field = &schema->fields[i];
+		LakeJson   *column;
+
+		if (!lake_type_is_spatial(field->type))
+			continue;
+		if (geo == NULL)
+		{
+			geo = json_new_object(arena);
+			json_add_string(geo, "version", "1.1.0");
+			json_add_string(geo, "primary_column", field->name);
+			columns = json_add_object(geo, "columns");
+		}
+		column = json_add_object(columns, field->name);
+		json_add_string(column, "encoding", "WKB");
+		(void) json_add_array(column, "geometry_types");
+		if (spatial_srid(spatial_parse(field->type->geo_parameters)) != SRID_WGS84)
+			json_add(column, "crs", NULL);
+		if (field->type->kind == LAKE_GEOGRAPHY)
+			json_add_string(column, "edges", "spherical");
+	}
+	return geo == NULL ? NULL : json_to_cstring(arena, geo);
+}
+
 PlainWriter *
 plain_writer_create(LakeArena *arena, OutputFile *output, const LakeSchema *schema,
 					LakeCodec codec, size_t memory_limit)
@@ -58,6 +95,10 @@ plain_writer_create(LakeArena *arena, OutputFile *output, const LakeSchema *sche
 	ParquetWriterOptions options = defaults;
 	int			leaf_count;
 
+	writer->metadata[0] = (KeyValue) {PROPERTY_INFINITY, "true"};
+	writer->metadata[1] = (KeyValue) {"geo", describe_geometries(arena, schema)};
+	options.metadata = writer->metadata;
+	options.metadata_count = writer->metadata[1].value != NULL ? 2 : 1;
 	options.codec = codec;
 	if (output != NULL)
 		options.row_group_bytes = MAX_GROUP_BYTES;

@@ -76,6 +76,10 @@ def check_storage(db):
     db.same("storing", "kinds", "version2", "version3", "copied")
     check_equal("DuckDB", duckdb.sql(f"SELECT ST_AsText(a), ST_AsText(b) FROM '{path}'").fetchall(),
                 [("POINT (1 2)", "POINT Z (1 2 3)")])
+    plain = {"encoding": "WKB", "geometry_types": []}
+    check_equal("GeoParquet", json.loads(pq.read_metadata(path).metadata[b"geo"]), {
+        "version": "1.1.0", "primary_column": "a",
+        "columns": {"a": plain, "b": {**plain, "edges": "spherical"}, "c": {**plain, "crs": None, "edges": "spherical"}}})
 
     # A mirror's string column outlives an upgrade of the format.
     db.run("CREATE TABLE early (id int PRIMARY KEY, g geometry(Point, 4326))")
@@ -124,6 +128,7 @@ def check_all(db):
     check_values(db)
     check_storage(db)
     check_geoparquet(db)
+    db.check_key("point_key", "geometry(Point, 4326)", "ST_SetSRID(ST_Point(id, 5), 4326)", {"format_version": 3})
     retypes = ["geometry(Geometry, 4326)", "geography(Point)",
                "geometry(Point, 3857) USING ST_Transform(c::geometry, 3857)", "geometry"]
     db.check_life_cycle("point", "geometry(Point, 4326)", "ST_SetSRID(ST_Point(id / 3.0, 5), 4326)",
