@@ -11,6 +11,19 @@ from checks import check_equal
 UNITS = {"s": 10 ** 6, "ms": 1000, "us": 1, "ns": 1}
 
 
+def check_conditions(db, generator):
+    """A file's bounds count its own unit, and are not in the order of the text, so they must not skip rows."""
+    db.map("texts", "id bigint, took text", "units")
+    db.run("SET intervalstyle = iso_8601; CREATE TABLE wanted_texts AS SELECT id, took::text FROM wanted")
+    values = db.run("SELECT took FROM wanted_texts WHERE took IS NOT NULL ORDER BY id")
+    db.run("RESET intervalstyle")
+    for (value,) in generator.sample(values, 3):
+        for clause in f"WHERE took = '{value}' ORDER BY id", f"WHERE took > '{value}' ORDER BY took, id LIMIT 5":
+            for table, heap in ("mapped", "wanted"), ("texts", "wanted_texts"):
+                query = f"SELECT id FROM {{}} {clause}"
+                check_equal(query.format(table), db.run(query.format(table)), db.run(query.format(heap)))
+
+
 def check_units(db):
     """Files with different units give the same intervals in all three ways to read them."""
     generator = random.Random(1)
@@ -31,8 +44,7 @@ def check_units(db):
         CREATE TABLE loaded () USING iceberg WITH (load_from = '{url}')""")
     db.same("reading", "wanted", "mapped", "copied", "loaded")
     check_equal("inferred types", db.declarations("loaded"), ["bigint", "interval"])
-    db.expect("SELECT count(*) FROM mapped WHERE took > '1 day'",
-              db.value("SELECT count(*) FROM wanted WHERE took > '1 day'"))
+    check_conditions(db, generator)
 
     db.map("counts", "took bigint", "units")
     db.refuse("TABLE counts", "22023", "Declare the column as interval")

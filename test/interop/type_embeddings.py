@@ -84,6 +84,14 @@ def check_strings(db):
     check_equal("converted column", lake_types(db, "old"), ["list<float>"])
     db.expect("SELECT e::text FROM old ORDER BY e", "[2,4]", "[6,8]")
 
+    # Exports were strings too before version 0.11.
+    db.write("exports/old.parquet", {"e": ["[1,2]"]})
+    db.run(f"COPY old TO 'file://{db.directory}/exports/new.parquet'")
+    db.map("exports", "e vector(2)", "exports")
+    db.refuse("TABLE exports", "0A000", "load them with COPY")
+    db.run(f"CREATE TABLE both_kinds (LIKE old); COPY both_kinds FROM 'file://{db.directory}/exports/*.parquet'")
+    db.expect("SELECT e::text FROM both_kinds ORDER BY e", "[1,2]", "[2,4]", "[6,8]")
+
 
 def check_halves(db):
     halves = [struct.unpack("<e", struct.pack("<H", bits))[0] for bits in range(1 << 16)]

@@ -101,7 +101,9 @@ check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("column \"%s\" has lake type %s, which is not supported",
-					   column_name, lake_name));
+					   column_name, lake_name),
+				type->is_mixed ?
+				errhint("Use a foreign table for the files of each type, or load them with COPY.") : 0);
 	ereport(ERROR,
 			errcode(ERRCODE_DATATYPE_MISMATCH),
 			errmsg("cannot read lake type %s as %s in column \"%s\"",
