@@ -85,7 +85,7 @@ def check_strings(db):
     db.expect("SELECT e::text FROM old ORDER BY e", "[2,4]", "[6,8]")
 
     # Exports were strings too before version 0.11.
-    db.write("exports/old.parquet", {"e": ["[1,2]"]})
+    db.run(f"COPY (SELECT '[1,2]' AS e) TO 'file://{db.directory}/exports/old.parquet'")
     db.run(f"COPY old TO 'file://{db.directory}/exports/new.parquet'")
     db.map("exports", "e vector(2)", "exports")
     db.refuse("TABLE exports", "0A000", "load them with COPY")

@@ -536,7 +536,8 @@ flatten_list(FlatList *flat, const LakeVector *list, const uint32_t *rows, uint3
 			if (!vector_is_null(elements, j))
 				buffer_append(&flat->elements, vector_value(elements, j), width);
 		}
-		flat->values[rows[i]] = (LakeBytes) {flat->elements.data + start, flat->elements.len - start};
+		flat->values[rows[i]] =
+			(LakeBytes) {flat->elements.data + start, flat->elements.len - start};
 	}
 	return (LakeVector) {
 		.layout = VECTOR_BYTES, .count = list->count, .nulls = list->nulls, .values = flat->values

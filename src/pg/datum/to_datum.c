@@ -102,8 +102,8 @@ check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("column \"%s\" has lake type %s, which is not supported",
 					   column_name, lake_name),
-				type->is_mixed ?
-				errhint("Use a foreign table for the files of each type, or load them with COPY.") : 0);
+				!type->is_mixed ? 0 :
+				errhint("Use a foreign table for the files of each type, or load them with COPY."));
 	ereport(ERROR,
 			errcode(ERRCODE_DATATYPE_MISMATCH),
 			errmsg("cannot read lake type %s as %s in column \"%s\"",
