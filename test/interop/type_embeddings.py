@@ -84,6 +84,14 @@ def check_strings(db):
     check_equal("converted column", lake_types(db, "old"), ["list<float>"])
     db.expect("SELECT e::text FROM old ORDER BY e", "[2,4]", "[6,8]")
 
+    # Exports were strings too before version 0.11.
+    db.run(f"COPY (SELECT '[1,2]' AS e) TO 'file://{db.directory}/exports/old.parquet'")
+    db.run(f"COPY old TO 'file://{db.directory}/exports/new.parquet'")
+    db.map("exports", "e vector(2)", "exports")
+    db.refuse("TABLE exports", "0A000", "load them with COPY")
+    db.run(f"CREATE TABLE both_kinds (LIKE old); COPY both_kinds FROM 'file://{db.directory}/exports/*.parquet'")
+    db.expect("SELECT e::text FROM both_kinds ORDER BY e", "[1,2]", "[2,4]", "[6,8]")
+
 
 def check_halves(db):
     halves = [struct.unpack("<e", struct.pack("<H", bits))[0] for bits in range(1 << 16)]
@@ -111,5 +119,6 @@ def check_all(db):
     check_strings(db)
     if has_halfvec:
         check_halves(db)
+    db.check_key("list_key", "vector(3)", VALUE, {})
     retypes = ["vector", *["halfvec(3)"] * has_halfvec, "real[]", "vector(3)", "text", "vector(3) USING c::vector"]
     db.check_life_cycle("list", "vector(3)", VALUE, {}, retypes)
