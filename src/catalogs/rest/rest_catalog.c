@@ -242,7 +242,7 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 	}
 	response = rest_call(client, arena, "POST", "namespaces", body);
 
-	/* A repeat usually conflicts with its own first attempt, and the namespace exists either way. */
+	/* A repeat usually conflicts with its own first attempt.  The namespace exists anyway. */
 	if (response->status == 409)
 		return response->is_ambiguous;
 	rest_check_change(client, arena, response, "create namespace", name_space);

@@ -47,8 +47,9 @@ find_aws_domain(LakeArena *arena, const char *host)
 
 			if (strcmp(rest, DEFAULT_AWS_DOMAIN) == 0)
 				return rest;
-			return domain != NULL && strcmp(rest, lake_printf(arena, "%s.%s", region, domain)) == 0 ?
-				domain : NULL;
+			if (domain == NULL || strcmp(rest, lake_printf(arena, "%s.%s", region, domain)) != 0)
+				return NULL;
+			return domain;
 		}
 	}
 	return NULL;
