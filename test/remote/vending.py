@@ -180,7 +180,7 @@ class Policies(unittest.TestCase):
 
     def test_wildcards(self):
         for name in "a*", "a?", "${aws:username}":
-            create(name)
+            create(name, location=name)
             self.assertRefused("0A000 cannot vend", "reader", f"tables/{name}")
 
     def test_sts_fails(self):

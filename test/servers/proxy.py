@@ -89,7 +89,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.fault_status(503)
             return
         self.cleared = self.server.cleared
-        rule = self.server.record(self.entry)
+        rule = self.rule = self.server.record(self.entry)
         time.sleep(self.server.latency)
         if rule:
             rule.fault(self, **rule.arguments)
@@ -123,6 +123,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.server.guards_sts and self.is_session_call():
             return 403, {}, b"<Error><Code>AccessDenied</Code></Error>"
         headers = {k: v for k, v in self.headers.items() if k.lower() not in HOP_BY_HOP_HEADERS}
+        # A fault may edit a table that a REST catalog sends, so the catalog must not merely confirm it.
+        if self.rule and self.command == "GET" and "/tables/" in self.path:
+            headers.pop("If-None-Match", None)
         if self.upstream.sock:
             # An idle connection is readable only if the server has closed it.
             idle = select.poll()
