@@ -14,6 +14,7 @@
 
 #include "pg/datum/adapters/embedding.h"
 #include "pg/datum/adapters/extension_type.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 #define MAX_DIMENSIONS	16000
