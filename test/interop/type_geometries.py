@@ -79,7 +79,8 @@ def check_storage(db):
     plain = {"encoding": "WKB", "geometry_types": []}
     check_equal("GeoParquet", json.loads(pq.read_metadata(path).metadata[b"geo"]), {
         "version": "1.1.0", "primary_column": "a",
-        "columns": {"a": plain, "b": {**plain, "edges": "spherical"}, "c": {**plain, "crs": None, "edges": "spherical"}}})
+        "columns": {"a": plain, "b": {**plain, "edges": "spherical"},
+                    "c": {**plain, "crs": None, "edges": "spherical"}}})
 
     # A mirror's string column outlives an upgrade of the format.
     db.run("CREATE TABLE early (id int PRIMARY KEY, g geometry(Point, 4326))")

@@ -6,6 +6,7 @@
 #ifndef LAKE_SYNC_PLAN_H
 #define LAKE_SYNC_PLAN_H
 
+#include "datatype/timestamp.h"
 #include "fmgr.h"
 
 #include "base/bytes_map.h"
