@@ -22,7 +22,7 @@ extern void seen_check_table(Oid relid, const LakeTableOptions *options, const L
 
 /*
  * Likewise during ALTER TABLE, given the options and the record from before the command.  "keys"
- * has the ColumnKeys of the columns that the command has neither dropped nor bound anew.
+ * has the ColumnKeys of the columns that the command has neither dropped nor bound again.
  */
 extern void seen_check_altered(Oid relid, const LakeTableOptions *options, const LakeTable *table,
 							   const SeenColumns *seen, const List *keys);
