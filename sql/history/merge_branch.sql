@@ -107,6 +107,17 @@ CALL on_branch('b', $$DELETE FROM renumbered WHERE id > 4; INSERT INTO renumbere
 UPDATE renumbered SET id = 6 WHERE id = 1;
 SELECT merged('renumbered');
 
+-- If another engine has expired commits of main, any of them may have been a cherry-pick.
+CALL new('unseen', $$, primary_key 'id'$$);
+CALL on_branch('b', $$INSERT INTO unseen VALUES (6, 'b')$$);
+DELETE FROM unseen WHERE id = 1;
+SELECT FROM lake.cherrypick_snapshot('unseen', ref => 'b');
+DELETE FROM unseen WHERE id = 6;
+SELECT FROM lake.expire_snapshots('unseen', now() + '1 day');
+CALL edit('unseen', '{properties}', (metadata('unseen') -> 'properties') - 'lakefdw.expired-picks');
+SELECT merged('unseen');
+SELECT outcome('merge_branch', 'unseen', $$'b', force => true$$);
+
 -- Default expiration keeps the base of a new branch in an idle table, even if another engine has
 -- created the branch, and has not recorded its base.
 CALL new('idle');

@@ -83,6 +83,30 @@ INSERT INTO n VALUES (3);
 CALL grow_old('n');
 SELECT merged('n', 'b'), merged('n', 'b', force => true);
 
+-- With one, expiration records the cherry-picks, so that a deleted row does not return.
+CREATE TABLE picks (id int PRIMARY KEY) USING iceberg;
+INSERT INTO picks VALUES (1);
+SELECT FROM lake.create_branch('picks', 'b');
+SELECT FROM lake.create_branch('picks', 'other');
+CALL on_branch('other', 'INSERT INTO picks VALUES (7)');
+CALL on_branch('b', 'INSERT INTO picks VALUES (2)');
+INSERT INTO picks VALUES (3);
+SELECT FROM lake.cherrypick_snapshot('picks', ref => 'b');
+CALL on_branch('b', 'INSERT INTO picks VALUES (4)');
+INSERT INTO picks VALUES (5);
+CALL grow_old('picks');
+SELECT merged('picks', 'b');
+DELETE FROM picks WHERE id = 2;
+INSERT INTO picks VALUES (6);
+CALL grow_old('picks');
+SELECT FROM lake.create_branch('picks', 'c', ref => 'b');
+SELECT merged('picks', 'b'), merged('picks', 'c'), merged('picks', 'b', force => true), merged('picks', 'other');
+SELECT try($$SELECT lake.cherrypick_snapshot('picks', ref => 'b', force => true); SELECT rows('picks')$$);
+SELECT lake.drop_branch('picks', name) FROM lake.refs('picks') WHERE name <> 'main';
+INSERT INTO picks VALUES (8);
+CALL grow_old('picks');
+SELECT count(*) FROM lake.properties('picks') WHERE key ~ 'expired-picks';
+
 -- A merge does not return what main has rolled back, even if that came from the branch.
 CREATE TABLE r (id int) USING iceberg;
 INSERT INTO r VALUES (1);
@@ -242,11 +266,11 @@ SELECT error_of('12'), error_of($$as_of => '2020-01-01'$$);
 CALL grow_old('e');
 SELECT error_of(v) FROM unnest(ARRAY[:'first', :'second', format('as_of => %L', :'morning')]) v;
 
--- Without a start, the changes begin after the oldest snapshot.
+-- Without a start, the rows of the oldest snapshot come first, and belong to no commit.
 INSERT INTO e VALUES (4);
 \set VERBOSITY terse
 RESET client_min_messages;
-SELECT _change_type, _change_ordinal, "row" FROM lake.changes(NULL::e);
+SELECT _change_type, _change_ordinal, _commit_snapshot_id IS NULL, "row" FROM lake.changes(NULL::e) ORDER BY 2, 4;
 SELECT count(*) FROM lake.changes(NULL::e, net => true);
 
 SET client_min_messages = warning;

@@ -43,6 +43,9 @@
 /* The UUID of the table whose files this one was created with */
 #define PROPERTY_CLONE_OF "lakefdw.clone-of"
 
+/* The unmerged commits that expired snapshots of main have cherry-picked; see expired_picks.c */
+#define PROPERTY_EXPIRED_PICKS "lakefdw.expired-picks"
+
 /*
  * The format of the key of a table property, for the id of a field that ADD COLUMN has filled.
  * The property is a JSON object with the "xid" in the summaries of the snapshots that did so and,

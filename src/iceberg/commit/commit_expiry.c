@@ -12,6 +12,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "iceberg/commit/commit_expiry.h"
+#include "iceberg/commit/expired_picks.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
@@ -279,6 +280,7 @@ expiry_update(LakeCommit *commit)
 		return conflict;
 	lake_assert(commit->attempt > 1 ||
 				expired.len / sizeof(int64_t) == (size_t) commit->options->history->expired_count);
+	expired_picks_update(commit, &commit->seen_history->expired);
 	if (expired.len > 0)
 		updates_remove_snapshots(commit->updates, commit->head, (const void *) expired.data,
 								 (int) (expired.len / sizeof(int64_t)));

@@ -118,6 +118,20 @@ with_hint(const char *hint, Conflict *conflict)
 
 /* ---- known duplicates ---- */
 
+bool
+pick_history_has_applied(const PickHistory *history, const SnapshotInfo *info)
+{
+	LakeArena  *scratch = lake_arena_create(history->arena, "applied changes");
+	AppliedChanges changes;
+	bool		found;
+
+	applied_changes_init(&changes, scratch, history->index);
+	applied_changes_add(&changes, info);
+	found = applied_changes_overlap(&history->applied, &changes) != NULL;
+	lake_arena_destroy(scratch);
+	return found;
+}
+
 /*
  * Returns the conflict for an incoming change that the target already has.  "by" is the id of the
  * target's commit that has applied it, which may be the change's origin.

@@ -57,6 +57,9 @@ extern size_t pick_history_position(const PickHistory *history, int64_t id);
 /* Is the snapshot's parent, which may have expired, known to be in the target's history? */
 extern bool pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info);
 
+/* Has the target one of the changes that a snapshot of the index has made or applied? */
+extern bool pick_history_has_applied(const PickHistory *history, const SnapshotInfo *info);
+
 /* Returns a conflict, in arena, if the target is known to have one of the changes, or NULL. */
 extern const Conflict *pick_history_find_duplicate(LakeArena *arena, const PickHistory *history);
 

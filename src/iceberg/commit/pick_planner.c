@@ -6,8 +6,10 @@
  */
 #include "data/conflict/recorded_reads.h"
 #include "iceberg/commit/cherrypick.h"
+#include "iceberg/commit/expired_picks.h"
 #include "iceberg/commit/pick_history.h"
 #include "iceberg/commit/pick_planner.h"
+#include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/branch_base.h"
 #include "runtime/assertion.h"
 #include "table/lineage/lineage.h"
@@ -170,6 +172,16 @@ is_in_effect(const PickHistory *history, const SnapshotInfo *info)
 }
 
 /*
+ * Can a merge leave out a commit?  Besides those in effect, it can if the commit has only filled
+ * the newer columns of a branch that began at earlier rows.  The target has its own values.
+ */
+static bool
+is_superfluous(const PickHistory *history, const SnapshotInfo *info)
+{
+	return is_in_effect(history, info) || snapshot_summary_value(info, SUMMARY_REFILLED) != NULL;
+}
+
+/*
  * Returns the position of the newest of the source's unmerged commits that main has rolled back, or
  * planner->ahead if there is none.
  */
@@ -303,7 +315,7 @@ select_unmerged(PickPlanner *planner)
 			"To discard them from the branch too, pass force => true.";
 	}
 	while (planner->behind > 0 && planner->count > 0 &&
-		   is_in_effect(&planner->history, planner->source[planner->count - 1]))
+		   is_superfluous(&planner->history, planner->source[planner->count - 1]))
 		planner->count--;
 }
 
@@ -391,26 +403,27 @@ read_summaries(PickPlanner *planner)
 	}
 }
 
-/* Lists in plan->repeated the selected commits whose changes the target has already applied. */
-static void
+/*
+ * Lists in plan->repeated the selected commits whose changes the target has already applied.
+ * Returns true if the list is complete even though the target's path to the base may have expired.
+ */
+static bool
 list_repeated(PickPlanner *planner)
 {
 	const PickHistory *history = &planner->history;
+	ExpiredPicks expired = expired_picks_read(planner->table, history);
 
 	lake_array_init(&planner->plan->repeated, planner->arena);
 	for (size_t i = 0; i < planner->count; i++)
 	{
 		const SnapshotInfo *info = planner->source[i];
-		LakeArena  *scratch = lake_arena_create(planner->arena, "applied changes");
-		AppliedChanges changes;
 
-		applied_changes_init(&changes, scratch, history->index);
-		applied_changes_add(&changes, info);
-		if (applied_changes_overlap(&history->applied, &changes) != NULL)
+		if (snapshot_ids_contain(&expired.ids, info->id) || pick_history_has_applied(history, info))
 			lake_array_append(&planner->plan->repeated,
 							  (LineageStep) {info->has_parent ? info->parent_id : -1, info->id});
-		lake_arena_destroy(scratch);
 	}
+	return planner->is_detached &&
+		(find_gap(planner) == NULL || history->picked->timestamp_ms >= expired.since_ms);
 }
 
 /* Sets an obstacle if the target has, or may have, one of the incoming changes already. */
@@ -420,13 +433,14 @@ check_duplicates(PickPlanner *planner)
 	const PickRequest *request = planner->request;
 	PickPlan   *plan = planner->plan;
 	bool		is_merge = request->first_id == -1;
+	bool		is_certain = false;
 
 	if (is_merge && planner->behind == 0)
 		return;
 
 	/* With a key, a merge skips the rows that have arrived already. */
 	if (is_merge && request->has_key)
-		list_repeated(planner);
+		is_certain = list_repeated(planner);
 	else
 		set_obstacle(plan, pick_history_find_duplicate(planner->arena, &planner->history));
 	if (plan->wap_id != NULL && plan->obstacle == NULL && !(is_merge && request->has_key))
@@ -435,9 +449,7 @@ check_duplicates(PickPlanner *planner)
 													   plan->wap_id));
 	if (is_merge && plan->obstacle != NULL)
 		plan->hint = "Cherry-pick the branch's other snapshots, or declare a primary key.";
-
-	/* A key keeps rows that were cherry-picked long ago from arriving twice. */
-	if (!request->is_forced && !(planner->is_detached && request->has_key))
+	if (!request->is_forced && !is_certain)
 		set_obstacle(plan, pick_history_find_doubt(planner->arena, &planner->history));
 }
 

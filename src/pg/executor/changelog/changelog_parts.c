@@ -19,6 +19,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 #include "table/lineage/lineage.h"
@@ -85,24 +86,6 @@ report_missing_ancestor(const LakeRelation *relation, const LakeSnapshot *from,
 				   from->id, relation->name, relation->snapshot->id),
 			errhint("The oldest known ancestor is " INT64_FORMAT ". Use net => true to compare any two snapshots.",
 					lineage->end_id));
-}
-
-/*
- * Makes a lineage begin after its oldest snapshot.  Without the parent, nobody can tell which of
- * that snapshot's rows it has changed itself.
- */
-static void
-start_after_oldest(const LakeRelation *relation, SnapshotLineage *lineage)
-{
-	ereport(NOTICE,
-			errmsg("the earliest snapshots of %s have expired", relation->name),
-			errdetail("Only the changes after snapshot " INT64_FORMAT " are listed.",
-					  lineage->end_id));
-	if (lineage->count > 0 && lineage->steps[0].after_id == lineage->end_id)
-	{
-		lineage->steps++;
-		lineage->count--;
-	}
 }
 
 /* ---- identifier columns ---- */
@@ -226,6 +209,27 @@ add_parts(List *rows, const LakeRelation *relation, const LineageStep *step,
 	return rows;
 }
 
+/*
+ * Makes an incomplete lineage begin after its oldest snapshot, and returns the ChangeRows that
+ * insert all rows of that one.  They belong to no commit, because without the parent, nobody can
+ * tell which rows the snapshot has written itself.
+ */
+static List *
+start_with_oldest(const LakeRelation *relation, SnapshotLineage *lineage)
+{
+	const LineageStep all = {.before_id = -1, .after_id = lineage->end_id};
+	List	   *rows = add_parts(NIL, relation, &all, -1, NIL);
+
+	foreach_ptr(ChangeRow, row, rows)
+		row->snapshot_id = -1;
+	if (lineage->count > 0 && lineage->steps[0].after_id == lineage->end_id)
+	{
+		lineage->steps++;
+		lineage->count--;
+	}
+	return rows;
+}
+
 List *
 changelog_list_parts(const ChangeRequest *request)
 {
@@ -276,7 +280,7 @@ changelog_list_parts(const ChangeRequest *request)
 		return add_parts(NIL, relation, &all, 0, identifiers);
 	}
 	if (!lineage.is_complete && request->from == NULL)
-		start_after_oldest(relation, &lineage);
+		rows = start_with_oldest(relation, &lineage);
 	else if (!lineage.is_complete)
 		report_missing_ancestor(relation, from, &lineage);
 	for (size_t i = 0; i < lineage.count; i++)

@@ -24,7 +24,7 @@ typedef struct ChangeRow
 {
 	const char *type;			/* _change_type */
 	int32		ordinal;		/* _change_ordinal */
-	int64		snapshot_id;	/* _commit_snapshot_id */
+	int64		snapshot_id;	/* _commit_snapshot_id; -1 is null */
 	Datum		part;			/* ChangePart to pass to the scan */
 } ChangeRow;
 

@@ -102,7 +102,7 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 			Int64GetDatum(row->snapshot_id),
 			row->part
 		};
-		bool		nulls[lengthof(values)] = {0};
+		bool		nulls[lengthof(values)] = {false, false, row->snapshot_id == -1};
 
 		tuplestore_putvalues(result->setResult, result->setDesc, values,
 							 nulls);
