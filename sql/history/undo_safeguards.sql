@@ -53,11 +53,13 @@ SELECT head('ice') AS loaded \gset
 UPDATE parent SET p = 1 WHERE id = 1;
 SELECT head('ice') AS moved \gset
 SELECT try_revert('ice');
--- Nor can it be rolled back, unless the caller saves the rows and sets the snapshot.
+-- Nor can it be rolled back, unless the caller detaches the partition.
 SELECT try(format('SELECT lake.rollback_to_snapshot(''ice'', %s)', :loaded));
-\set VERBOSITY sqlstate
-SELECT FROM lake.set_current_snapshot('ice', :loaded);
-\set VERBOSITY default
+SELECT try(format('SELECT lake.set_current_snapshot(''ice'', %s)', :loaded));
+SELECT try(format('SELECT lake.replace_branch(''ice'', ''main'', %s)', :loaded));
+ALTER TABLE parent DETACH PARTITION ice;
+SELECT FROM lake.rollback_to_snapshot('ice', :loaded);
+ALTER TABLE parent ATTACH PARTITION ice FOR VALUES IN (1);
 -- Its cherry-pick cannot be reverted either, nor can a range that includes it.
 INSERT INTO parent VALUES (11, 1);
 SELECT FROM lake.cherrypick_snapshot('ice', :moved);
@@ -87,7 +89,7 @@ SELECT try_revert('d');
 \set VERBOSITY sqlstate
 SELECT 'quiet' FROM lake.rollback_to_snapshot('d', 1);
 SELECT 'fails' FROM lake.rollback_to_snapshot('d', 0);
-SELECT 'warns' FROM lake.set_current_snapshot('d', 0);
+SELECT 'fails' FROM lake.set_current_snapshot('d', 0);
 \set VERBOSITY default
 
 -- Leaving a lake partition takes DELETE and INSERT, which can be reverted together.

@@ -16,6 +16,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/history/common/restore_rows.h"
+#include "pg/history/rollback/discarded_commits.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
@@ -227,6 +228,12 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 					   change_table_name(relation)));
 	if (!change->is_tag && change->snapshot_id != change->seen_id)
 		branch_check_maintainer(relation, change->ref);
+	if (!change->is_tag && strcmp(change->ref, "main") == 0)
+	{
+		DiscardedCommits discarded = discarded_commits_find(relation, change->snapshot_id);
+
+		discarded_commits_check(relation, &discarded);
+	}
 	result = restore_change_add(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
 }

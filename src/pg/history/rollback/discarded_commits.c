@@ -194,27 +194,16 @@ discarded_commits_find(const LakeRelation *relation, int64 to_id)
 }
 
 void
-discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *commits, int64 to_id,
-						bool is_accepted)
+discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *commits)
 {
-	if (commits->moving_id == -1)
-		return;
-	if (is_accepted)
-		ereport(WARNING,
-				errmsg("lake table \"%s\" no longer has the rows that snapshot %lld moved from a heap partition",
-					   change_table_name(relation), (long long) commits->moving_id),
-				errhint("Read them from snapshot %lld with lake.at(), and insert them again.",
-						(long long) inspect_current_id(relation->table)));
-	else
+	if (commits->moving_id != -1 && get_rel_relispartition(relation->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot roll back lake table \"%s\" past rows that were moved from a heap partition",
 					   change_table_name(relation)),
 				errdetail("Snapshot %lld moved rows here.  They would be in neither partition.",
 						  (long long) commits->moving_id),
-				errhint("Save those rows, call lake.set_current_snapshot() with %s, and insert them again with their earlier values.",
-						to_id == -1 ? "the same time" :
-						psprintf("snapshot %lld", (long long) to_id)));
+				errhint("Save those rows, detach the partition for the call, and insert them again with their earlier values."));
 }
 
 int64

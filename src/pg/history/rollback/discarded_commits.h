@@ -18,12 +18,8 @@ typedef struct DiscardedCommits
  */
 extern DiscardedCommits discarded_commits_find(const LakeRelation *relation, int64 to_id);
 
-/*
- * Raises 55000 if rows that were moved from a heap partition would be lost.  If is_accepted is set,
- * only warns.
- */
-extern void discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *commits,
-									int64 to_id, bool is_accepted);
+/* Raises 55000 if a partitioned table would lose rows that were moved from a heap partition. */
+extern void discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *commits);
 
 /*
  * After main has moved to head_id, records the position of each streaming writer in an empty

@@ -74,29 +74,18 @@ move_head(const LakeRelation *relation, int64 snapshot_id)
 	return snapshot_id == -1 && change.seen_id == -1 ? -1 : restore_change_add(relation, &change);
 }
 
-/*
- * Moves main, and restores a definition unless that is NULL.  Returns the new head.  is_forced
- * accepts the loss of rows that have come from a heap partition.
- */
-static int64
-roll_back(const LakeRelation *relation, int64 snapshot_id, const DefinitionRollback *definition,
-		  bool is_forced)
+int64
+rollback_main(const LakeRelation *relation, int64 snapshot_id, const DefinitionRollback *definition)
 {
 	DiscardedCommits discarded = discarded_commits_find(relation, snapshot_id);
 	int64		head_id;
 
-	discarded_commits_check(relation, &discarded, snapshot_id, is_forced);
+	discarded_commits_check(relation, &discarded);
 	if (definition != NULL)
 		head_id = definition_rollback_apply(definition, snapshot_id, move_head);
 	else
 		head_id = move_head(relation, snapshot_id);
 	return discarded_commits_keep_positions(relation->relid, &discarded, head_id);
-}
-
-int64
-rollback_main(const LakeRelation *relation, int64 snapshot_id, const DefinitionRollback *definition)
-{
-	return roll_back(relation, snapshot_id, definition, false);
 }
 
 /* Has the SQL function been called with definition => true?  Some lack that argument. */
@@ -124,7 +113,7 @@ open_table(FunctionCallInfo fcinfo, const char *function)
  * sequences past the restored rows.  Returns a row of the previous and new snapshot IDs.
  */
 static Datum
-move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id, bool is_forced)
+move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
 {
 	int64		ids[2] = {inspect_current_id(relation->table)};
 	const DefinitionRollback *definition = NULL;
@@ -132,7 +121,7 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_
 
 	if (wants_definition(fcinfo) && version_from_arguments(fcinfo, NULL, &selector))
 		definition = definition_rollback_plan(relation, &selector, snapshot_id);
-	ids[1] = roll_back(relation, snapshot_id, definition, is_forced);
+	ids[1] = rollback_main(relation, snapshot_id, definition);
 	if (!wants_definition(fcinfo) && snapshot_id != -1)
 		restore_report_dropped_columns(relation, snapshot_id, "rollback");
 	sequences_cover_rows(relation->relid, ids[0]);
@@ -159,7 +148,7 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 	/* A time has been resolved to a version that main really had. */
 	if (version_from_arguments(fcinfo, NULL, &selector) && selector.kind != LAKE_SELECT_TIME)
 		snapshot_id = whole_commits_rollback_target(relation, snapshot_id);
-	return move_main(fcinfo, relation, snapshot_id, false);
+	return move_main(fcinfo, relation, snapshot_id);
 }
 
 /*
@@ -222,7 +211,7 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 				errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
 					   change_table_name(relation), timestamptz_to_str(time)),
 				errhint("Use lake.ancestors_of() to list the ancestors."));
-	return move_main(fcinfo, relation, whole_commits_rollback_target(relation, snapshot_id), false);
+	return move_main(fcinfo, relation, whole_commits_rollback_target(relation, snapshot_id));
 }
 
 /* lake.set_current_snapshot(): points main at any snapshot. */
@@ -231,7 +220,7 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = open_table(fcinfo, "lake.set_current_snapshot()");
 
-	return move_main(fcinfo, relation, inspect_rollback_target(fcinfo, relation), true);
+	return move_main(fcinfo, relation, inspect_rollback_target(fcinfo, relation));
 }
 
 /* ---- fast-forward ---- */
