@@ -29,6 +29,13 @@ COMMENT ON FUNCTION lake.abandon_mirror(regclass) IS
   'stops mirroring a table without writing its queued changes, and keeps the lake table';
 
 --
+-- Undoing
+--
+
+-- The repair of a schema must not omit a dropped partition.
+ALTER TABLE lake_private.dropped_tables ADD parent oid NOT NULL DEFAULT 0, ADD dropped_by text;
+
+--
 -- Copies and restores
 --
 

@@ -1190,7 +1190,9 @@ CREATE TABLE lake_private.dropped_tables (
   files bigint NOT NULL,
   metadata_location text NOT NULL,
   options text[] NOT NULL,
-  script text[] NOT NULL
+  script text[] NOT NULL,
+  parent oid NOT NULL DEFAULT 0,
+  dropped_by text
 );
 COMMENT ON TABLE lake_private.dropped_tables IS
   'internal: the definitions of dropped managed tables';

@@ -194,6 +194,33 @@ SET ROLE regress_night_job;
 SELECT FROM lake.revert_schema('undo_rest', :'night', committed_by => 'typo');
 RESET ROLE;
 
-DROP SCHEMA undo_schema, undo_shop, undo_alias, undo_rest CASCADE;
+-- A partitioned table would lack the rows of a dropped partition, in whichever schema that was.
+CREATE SCHEMA undo_parts;
+SET search_path = undo_parts, undo_schema;
+CREATE TABLE events (id int) PARTITION BY LIST (id);
+CREATE TABLE one PARTITION OF events FOR VALUES IN (1) USING iceberg;
+CREATE TABLE undo_shop.two PARTITION OF events FOR VALUES IN (2) USING iceberg;
+INSERT INTO events VALUES (1), (2);
+SELECT moment() AS whole \gset
+DELETE FROM one;
+CREATE TABLE three PARTITION OF events FOR VALUES IN (3) USING iceberg;
+INSERT INTO events VALUES (3);
+DROP TABLE three;
+SELECT moment() AS before_drop \gset
+SELECT try(format('SELECT lake.rollback_schema(''undo_parts'', %L); SELECT sum(id) FROM events', :'whole'));
+DROP TABLE undo_shop.two;
+SELECT a, try(format('SELECT lake.' || a || '; SELECT sum(id) FROM events', :'whole', :'before_drop', :'app'))
+FROM unnest(ARRAY[
+  $$rollback_schema('undo_parts', %1$L)$$,
+  $$revert_schema('undo_parts', %1$L)$$,
+  $$revert_schema('undo_parts', %1$L, committed_by => %3$L)$$,
+  $$revert_schema('undo_parts', %1$L, committed_by => 'regress_night_job')$$,
+  $$revert_schema('undo_parts', %1$L, %2$L)$$]) a;
+SELECT FROM lake.undrop_table('undo_shop.two');
+ALTER TABLE events ATTACH PARTITION undo_shop.two FOR VALUES IN (2);
+SELECT FROM lake.rollback_schema('undo_parts', :'whole');
+SELECT sum(id) FROM events;
+
+DROP SCHEMA undo_schema, undo_shop, undo_alias, undo_rest, undo_parts CASCADE;
 DROP SERVER undo_schema;
 DROP ROLE regress_night_job;

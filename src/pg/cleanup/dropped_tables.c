@@ -38,6 +38,8 @@ enum
 	DROPPED_LOCATION,
 	DROPPED_OPTIONS,
 	DROPPED_SCRIPT,
+	DROPPED_PARENT,
+	DROPPED_BY,
 	DROPPED_COLUMNS
 };
 
@@ -72,7 +74,9 @@ dropped_table_record(DroppedTable *table)
 		[DROPPED_AT] = TimestampTzGetDatum(table->dropped_at),
 		[DROPPED_LOCATION] = CStringGetTextDatum(name_from_lake(table->metadata_location)),
 		[DROPPED_OPTIONS] = table->options,
-		[DROPPED_SCRIPT] = table->script
+		[DROPPED_SCRIPT] = table->script,
+		[DROPPED_PARENT] = ObjectIdGetDatum(table->parent),
+		[DROPPED_BY] = CStringGetTextDatum(GetUserNameFromId(GetSessionUserId(), false))
 	};
 
 	CommandCounterIncrement();
@@ -112,19 +116,22 @@ dropped_tables_list(const char *schema, const char *name)
 
 	while ((row = system_next(scan)) != NULL)
 	{
-		DroppedTable table = {.schema = schema, .tid = row->t_self};
+		DroppedTable table = {.tid = row->t_self};
 		Datum		values[DROPPED_COLUMNS];
 		bool		nulls[DROPPED_COLUMNS];
 
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+		table.schema = pstrdup(NameStr(*DatumGetName(values[DROPPED_SCHEMA])));
 		table.name = pstrdup(NameStr(*DatumGetName(values[DROPPED_NAME])));
 		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
-		if (namestrcmp(DatumGetName(values[DROPPED_SCHEMA]), schema) != 0 ||
+		if ((schema != NULL && strcmp(table.schema, schema) != 0) ||
 			(name != NULL && strcmp(table.name, name) != 0) || !read_queue(values, &table))
 			continue;
 		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
 		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
 		table.script = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_SCRIPT]));
+		table.parent = DatumGetObjectId(values[DROPPED_PARENT]);
+		table.dropped_by = nulls[DROPPED_BY] ? NULL : TextDatumGetCString(values[DROPPED_BY]);
 		tables = lappend_copy(tables, table);
 	}
 	table_close(rel, NoLock);

@@ -21,6 +21,8 @@ typedef struct DroppedTable
 	Datum		options;		/* as in pg_foreign_table */
 	Datum		script;			/* see definition/saved.h */
 	TimestampTz dropped_at;		/* queued_at of its files */
+	Oid			parent;			/* if it was a partition, or InvalidOid */
+	const char *dropped_by;		/* the session user; NULL before 0.11.0 */
 
 	/* The rest is set by dropped_table_find(). */
 	ItemPointerData tid;
@@ -42,7 +44,7 @@ extern DroppedTable *dropped_table_find(const char *schema, const char *name,
 
 /*
  * Returns the DroppedTables of all owners whose files are all still queued, oldest first.  A NULL
- * name matches every table of the schema.
+ * schema or name matches any.
  */
 extern List *dropped_tables_list(const char *schema, const char *name);
 

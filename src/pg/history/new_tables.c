@@ -1,17 +1,22 @@
 /*
- * The tables that a schema's repair omits because they have been created since its start.
+ * The tables that a schema's repair omits, which have been created or dropped since its start.
  *
  * Emptying them would destroy the copies that a user saves before a repair.  But a new table must
  * not be omitted if queries from before that time would now read it: if it is a partition, if it
- * has taken the name of a dropped table, or if it was only empty.
+ * has taken the name of a dropped table, or if it was only empty.  Likewise, a dropped table must
+ * not be omitted if such queries would miss its rows, because it was a partition.
  */
 #include "postgres.h"
 
+#include "catalog/partition.h"
+#include "catalog/pg_class.h"
+#include "foreign/foreign.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
 #include "base/text.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/selector.h"
@@ -27,13 +32,12 @@
 #define DEFAULT_LOGGED_VERSIONS 100
 
 /* The argument and the result of examine_dropped() */
-typedef struct Predecessor
+typedef struct DroppedHistory
 {
-	const LakeRelation *successor;
 	const DroppedTable *dropped;
 	TimestampTz since;
 	bool		is_new;
-} Predecessor;
+} DroppedHistory;
 
 /* Returns a time in milliseconds since 1970. */
 static int64
@@ -136,17 +140,26 @@ may_have_been_empty(const LakeRelation *relation, TimestampTz since)
 	return count > 0 && ((int64) count >= limit || log[0].timestamp_ms <= to_milliseconds(since));
 }
 
-/* lake_try callback that sets Predecessor.is_new. */
+/* lake_try callback that sets DroppedHistory.is_new. */
 static void
 examine_dropped(void *arg)
 {
-	Predecessor *old = arg;
-	const LakeRelation *successor = old->successor;
-	const LakeTable *table = lake_metadata_open(successor->server_oid,
-												old->dropped->metadata_location,
-												successor->server->owner);
+	DroppedHistory *old = arg;
+	const ForeignServer *server = GetForeignServerByName(old->dropped->server, false);
+	const LakeTable *table = lake_metadata_open(server->serverid, old->dropped->metadata_location,
+												server->owner);
 
-	old->is_new = is_first_written_after(table, successor->store, old->since);
+	old->is_new = is_first_written_after(table, registry_open_server(server->serverid, NULL)->store,
+										 old->since);
+}
+
+/* Has a table been dropped since a time, at which it may have had rows? */
+static bool
+is_lost_since(const DroppedTable *dropped, TimestampTz since)
+{
+	DroppedHistory old = {.dropped = dropped, .since = since};
+
+	return dropped->dropped_at > since && (lake_try(examine_dropped, &old) != NULL || !old.is_new);
 }
 
 /*
@@ -161,9 +174,7 @@ find_predecessor(const LakeRelation *relation, TimestampTz since)
 	foreach_ptr(const DroppedTable, dropped,
 				dropped_tables_list(schema, get_rel_name(relation->relid)))
 	{
-		Predecessor old = {.successor = relation, .dropped = dropped, .since = since};
-
-		if (dropped->dropped_at > since && (lake_try(examine_dropped, &old) != NULL || !old.is_new))
+		if (is_lost_since(dropped, since))
 			return dropped;
 	}
 	return NULL;
@@ -210,4 +221,46 @@ new_table_check_omission(const LakeRelation *relation, TimestampTz since, const 
 					   relation->name),
 				errdetail("Another engine has made its first commit, and it may have been empty before."),
 				errhint("To remove its rows, TRUNCATE the table first. To keep them, move it to another schema for the call."));
+}
+
+/* Was a table a partition of one that still exists, and in a schema or below a table that is? */
+static bool
+was_partition_in(const DroppedTable *dropped, Oid schema)
+{
+	bool		found = strcmp(dropped->schema, get_namespace_name(schema)) == 0;
+
+	if (get_rel_relkind(dropped->parent) != RELKIND_PARTITIONED_TABLE)
+		return false;
+	foreach_oid(ancestor, lcons_oid(dropped->parent, get_partition_ancestors(dropped->parent)))
+		found |= get_rel_namespace(ancestor) == schema;
+	return found;
+}
+
+/* Would the selection include the drop of a table, if that were a commit? */
+static bool
+selects_drop(const CommitSelection *selection, const DroppedTable *dropped)
+{
+	if (selection->is_by_time && dropped->dropped_at > selection->until)
+		return false;
+	return selection->role == NULL || dropped->dropped_by == NULL ||
+		strcmp(selection->role, name_to_lake(dropped->dropped_by)) == 0;
+}
+
+void
+dropped_partitions_check(Oid schema, const CommitSelection *selection)
+{
+	foreach_ptr(const DroppedTable, dropped, dropped_tables_list(NULL, NULL))
+	{
+		const char *name = quote_qualified_identifier(dropped->schema, dropped->name);
+
+		if (was_partition_in(dropped, schema) && selects_drop(selection, dropped) &&
+			is_lost_since(dropped, selection->since))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot undo the changes of partition \"%s\", which has been dropped since",
+						   name),
+					errdetail("Table \"%s\" would lack its rows.", get_rel_name(dropped->parent)),
+					errhint("Have the owner call lake.undrop_table(%s, '%s'), and attach the partition. To do without it, drop it again after the call.",
+							quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
+	}
 }

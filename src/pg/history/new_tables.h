@@ -1,11 +1,12 @@
 /*
- * The tables that a schema's repair omits because they have been created since its start.
+ * The tables that a schema's repair omits, which have been created or dropped since its start.
  */
 #ifndef LAKE_NEW_TABLES_H
 #define LAKE_NEW_TABLES_H
 
 #include "datatype/timestamp.h"
 
+#include "pg/history/common/selection.h"
 #include "pg/relation/relation.h"
 
 /* Does the whole history of a table, which had no version at a time, lie after that time? */
@@ -17,5 +18,11 @@ extern bool new_table_begins_after(const LakeRelation *relation, TimestampTz sin
  */
 extern void new_table_check_omission(const LakeRelation *relation, TimestampTz since,
 									 const char *role);
+
+/*
+ * Raises 55000 if a partitioned table of a schema has lost a recoverable partition in the selected
+ * period, by a command of the selected role.
+ */
+extern void dropped_partitions_check(Oid schema, const CommitSelection *selection);
 
 #endif							/* LAKE_NEW_TABLES_H */

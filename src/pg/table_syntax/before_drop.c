@@ -17,6 +17,7 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_enum.h"
@@ -264,6 +265,8 @@ read_definition(void *arg)
 	saved->table.owner = relation_owner(saved->relid);
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
+	if (get_rel_relispartition(saved->relid))
+		saved->table.parent = get_partition_parent(saved->relid, true);
 	foreach_ptr(const ObjectAddress, object, objects)
 		saved->objects = lappend_copy(saved->objects, *object);
 	saved->is_committed = !is_new_table(saved->relid) && (log == NULL || !log->link.is_evolved);
