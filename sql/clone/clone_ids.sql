@@ -84,6 +84,11 @@ SET ROLE regress_clone_ids;
 SELECT FROM lake.set_current_snapshot('r', ref => 'good');
 RESET ROLE;
 SELECT last_value FROM r_id_seq;
+GRANT SELECT ON r TO regress_clone_ids;
+SET ROLE regress_clone_ids;
+SELECT FROM lake.set_current_snapshot('r', ref => 'good');
+RESET ROLE;
+SELECT nextval('r_id_seq') > max(id) FROM r;
 DROP OWNED BY regress_clone_ids;
 DROP ROLE regress_clone_ids;
 

@@ -226,12 +226,35 @@ check_may_advance(Oid sequence, Form_pg_attribute column, Oid role)
 						GetUserNameFromId(role, false)));
 }
 
+/* Reports an error of find_goal() without its text, which may quote what only the owner sees. */
+[[noreturn]] static void
+throw_unreadable(const IdSearch *search, const ErrorData *error)
+{
+	ereport(ERROR,
+			errcode(error->sqlerrcode),
+			errmsg("could not read the restored values of column \"%s\" of table \"%s\"",
+				   NameStr(search->column->attname), get_rel_name(search->relid)),
+			errdetail("Sequence \"%s\" might repeat them.", get_rel_name(search->form->seqrelid)),
+			errhint("Check that the table's owner can read that version, and repeat the call."));
+}
+
+/* Warns of ids at the very end of a sequence's range, which it has not been advanced past. */
+static void
+warn_of_last_ids(const IdSearch *search)
+{
+	ereport(WARNING,
+			errmsg("sequence \"%s\" might repeat values of column \"%s\" of table \"%s\"",
+				   get_rel_name(search->form->seqrelid), NameStr(search->column->attname),
+				   get_rel_name(search->relid)),
+			errdetail("Advancing it past the last of them would nearly exhaust it."),
+			errhint("Its owner can move it past those values with ALTER SEQUENCE ... RESTART WITH."));
+}
+
 /*
- * Advances one column's sequence past its ids, or raises the error of check_may_advance().  Returns
- * a DETAIL if ids might still be repeated, or else NULL.
- * A sequence that cycles is left alone.
+ * Advances one column's sequence past its ids, unless it cycles.  Raises an error if the
+ * caller may not check or advance it, or if the column cannot be read.
  */
-static const char *
+static void
 cover_column(Oid relid, Form_pg_attribute column, Oid sequence, int64 previous_id)
 {
 	IdSearch	search = {
@@ -241,21 +264,32 @@ cover_column(Oid relid, Form_pg_attribute column, Oid sequence, int64 previous_i
 		.previous_id = previous_id
 	};
 	bool		may_update = pg_class_aclcheck(sequence, GetUserId(), ACL_UPDATE) == ACLCHECK_OK;
-	const char *problem = NULL;
+	const ErrorData *error;
 
 	if (search.form->seqcycle)
-		return NULL;
+		return;
 
-	/* With setval(), even the presence of a warning would reveal the last id. */
+	/* With setval(), even the presence of a message would reveal the last id. */
 	if (may_update && !privilege_reads_column(relid, column->attnum, GetUserId()))
-		return "Checking it requires the SELECT privilege on the column.";
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to check sequence \"%s\"", get_rel_name(sequence)),
+				errdetail("It might repeat the restored values of column \"%s\".",
+						  NameStr(column->attname)),
+				errhint("Grant role \"%s\" the SELECT privilege on the table.",
+						GetUserNameFromId(GetUserId(), false)));
 	search.start = sequence_position(sequence);
-	if (lake_try(find_goal, &search) != NULL)
-		return "The column could not be read.";
+	error = lake_try(find_goal, &search);
+
+	/* A column that another engine has dropped has no ids to repeat. */
+	if (error != NULL && error->sqlerrcode == ERRCODE_UNDEFINED_COLUMN)
+		return;
+	if (error != NULL)
+		throw_unreadable(&search, error);
 	if (search.is_partial)
-		problem = "Advancing it past the last of them would nearly exhaust it.";
+		warn_of_last_ids(&search);
 	if (search.goal <= sequence_position(sequence))
-		return problem;
+		return;
 	check_may_advance(sequence, column, GetUserId());
 
 	/* A default can name any sequence, which its author could thus exhaust. */
@@ -268,7 +302,6 @@ cover_column(Oid relid, Form_pg_attribute column, Oid sequence, int64 previous_i
 						  search.form->seqcache > 1 ? " Sessions may have cached values." : ""),
 				errhint("Check table \"%s\" for duplicates.", get_rel_name(relid)));
 	(void) sequence_advance(sequence, search.goal, 0);
-	return problem;
 }
 
 void
@@ -282,22 +315,14 @@ sequences_cover_rows(Oid relid, int64 previous_id)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
 		Oid			sequence = InvalidOid;
-		const char *problem;
 
 		foreach_oid(table, tables)
 		{
 			if (!OidIsValid(sequence))
 				sequence = sequence_of_column(table, NameStr(column->attname));
 		}
-		if (!OidIsValid(sequence))
-			continue;
-		problem = cover_column(relid, column, sequence, previous_id);
-		if (problem != NULL)
-			ereport(WARNING,
-					errmsg("sequence \"%s\" might repeat values of column \"%s\" of table \"%s\"",
-						   get_rel_name(sequence), NameStr(column->attname), get_rel_name(relid)),
-					errdetail_internal("%s", problem),
-					errhint("Its owner can move it past those values with ALTER SEQUENCE ... RESTART WITH."));
+		if (OidIsValid(sequence))
+			cover_column(relid, column, sequence, previous_id);
 	}
 	relation_close(rel, NoLock);
 }
