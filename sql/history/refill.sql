@@ -38,13 +38,24 @@ SELECT format('SELECT FROM lake.cherrypick_snapshot(%L, (SELECT late FROM marks 
 INSERT INTO twin VALUES (5, 5, 'EUR'), (6, 6, 'USD');
 TABLE differences;
 
--- A branch of the earlier rows is filled when it becomes main.
+-- A branch of the earlier rows is filled too.  It can be merged, or become main.
 SELECT FROM lake.create_branch('keyed', 'repair', (SELECT good FROM marks WHERE name = 'keyed'));
 SET lakefdw.branch = 'repair';
+SELECT rows('keyed');
+UPDATE keyed SET units = units WHERE id = 1;
 INSERT INTO keyed VALUES (5, 5, 'EUR'), (6, 6, 'USD');
 RESET lakefdw.branch;
+SELECT try($$SELECT lake.merge_branch('keyed', 'repair'); SELECT rows('keyed') = rows('twin')$$);
 SELECT FROM lake.set_current_snapshot('keyed', ref => 'repair');
 TABLE differences;
+
+SELECT FROM lake.create_branch('keyless', 'repair', (SELECT good FROM marks WHERE name = 'keyless'));
+SET lakefdw.branch = 'repair';
+INSERT INTO keyless VALUES (7, 7, 'USD');
+SELECT rows('keyless');
+RESET lakefdw.branch;
+SELECT try($$SELECT lake.merge_branch('keyless', 'repair'); SELECT rows('keyless')$$);
+SELECT lake.drop_branch('keyless', 'repair');
 
 -- A volatile default gives each row a value, and a snapshot that has the columns is not rewritten.
 SELECT head('keyless') AS before \gset

@@ -364,6 +364,10 @@ ALTER TYPE address DROP ATTRIBUTE zip;
 ALTER TYPE address ADD ATTRIBUTE zip int;
 SELECT FROM lake.clone_table('addressed', 'addressed_before', as_of => :'before');
 SELECT undo('addressed', :'before');
+SELECT FROM lake.clone_table('addressed', 'addressed_before', head('addressed'));
+TABLE addressed_before;
+ALTER TYPE address RENAME ATTRIBUTE zip TO postcode;
+SELECT undo('addressed', :'before');
 
 -- A sequence that returns continues after the one that had replaced it.
 CREATE TABLE numbered (id serial, v int) USING iceberg;

@@ -1,5 +1,5 @@
 /*
- * Filling the newer columns of rows that return to main.
+ * Filling the newer columns of rows that return to a branch.
  *
  * ADD COLUMN writes a default or a generated value into the rows that exist at that time.  The
  * files of an earlier snapshot never get it, and would read as null after a rollback.  So a second
@@ -76,15 +76,17 @@ refill_find_fields(const LakeRelation *relation, int64 snapshot_id)
 	return field_ids;
 }
 
-/* Opens the head of main with its columns, including the changes of this transaction. */
+/* Opens the head of a branch with its columns, including the changes of this transaction. */
 static LakeRelation *
-open_main(Oid relid)
+open_branch(Oid relid, const char *branch)
 {
+	const LakeSelector main_branch = {.kind = LAKE_SELECT_CURRENT};
+	const LakeSelector other = {.kind = LAKE_SELECT_REF, .ref = branch};
 	const LakeRelation *head = history_open_in_query(relid, InvalidOid);
 	const TableHandle handle = lake_relation_handle(head);
 	const LakeOpen how = {
 		.handle = &handle,
-		.selector = &(LakeSelector) {0},
+		.selector = strcmp(branch, "main") == 0 ? &main_branch : &other,
 		.uncommitted = head->store->uncommitted
 	};
 	LakeRelation *relation = lake_relation_open(relid, &how);
@@ -212,10 +214,11 @@ keep_volatile_values(RowChange *change, const Bitmapset *field_ids, const LakeSn
 }
 
 int64
-refill_main(Oid relid, const Bitmapset *field_ids, const LakeSnapshot *previous)
+refill_branch(Oid relid, const char *branch, const Bitmapset *field_ids,
+			  const LakeSnapshot *previous)
 {
 	static const KeyValue mark = {SUMMARY_REFILLED, "true"};
-	const LakeRelation *relation = open_main(relid);
+	const LakeRelation *relation = open_branch(relid, branch);
 	const LakeTable *table = relation->table;
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake refill",
 												  ALLOCSET_DEFAULT_SIZES);

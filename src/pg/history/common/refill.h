@@ -1,5 +1,5 @@
 /*
- * Filling the newer columns of rows that return to main.
+ * Filling the newer columns of rows that return to a branch.
  */
 #ifndef LAKE_REFILL_H
 #define LAKE_REFILL_H
@@ -13,13 +13,14 @@
 extern Bitmapset *refill_find_fields(const LakeRelation *relation, int64 snapshot_id);
 
 /*
- * Adds a commit to the transaction that gives main's rows the values of those fields, if their
+ * Adds a commit to the transaction that gives a branch's rows the values of those fields, if their
  * files lack them.  Returns its snapshot id, or -1 if no row needs that.  Raises the errors of the
  * columns' expressions.  The caller must validate the rows.
  *
  * previous is the head that main had before, or NULL.  In a table with a key, a row keeps the
  * value that a volatile default has given it in the history of that snapshot.
  */
-extern int64 refill_main(Oid relid, const Bitmapset *field_ids, const LakeSnapshot *previous);
+extern int64 refill_branch(Oid relid, const char *branch, const Bitmapset *field_ids,
+						   const LakeSnapshot *previous);
 
 #endif							/* LAKE_REFILL_H */

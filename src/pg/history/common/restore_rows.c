@@ -11,6 +11,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
+#include "base/text.h"
 #include "pg/cleanup/past_definitions.h"
 #include "pg/executor/modify/branch_check.h"
 #include "pg/history/common/refill.h"
@@ -84,18 +85,18 @@ restore_require_chain(const LakeRelation *relation, const char *function)
 }
 
 /*
- * Fills the newer columns of the rows that main has just got from a snapshot.  "relation" is the
- * table as it was before.  Returns the id of the new commit, or -1 if none is needed.
+ * Fills the newer columns of the rows that a branch has just got from a snapshot.  "relation" is
+ * the table as it was before.  Returns the id of the new commit, or -1 if none is needed.
  */
 static int64
-fill_newer_columns(const LakeRelation *relation, int64 snapshot_id)
+fill_newer_columns(const LakeRelation *relation, const char *branch, int64 snapshot_id)
 {
 	const Bitmapset *field_ids = refill_find_fields(relation, snapshot_id);
 
 	/* branch_check() refuses rows from across a conversion. */
 	if (field_ids == NULL || restore_find_converted_field(relation, snapshot_id) != NULL)
 		return -1;
-	return refill_main(relation->relid, field_ids, relation->table->current_snapshot);
+	return refill_branch(relation->relid, branch, field_ids, relation->table->current_snapshot);
 }
 
 int64
@@ -105,7 +106,7 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 		strcmp(change->ref, "main") == 0;
 	bool		has_moved;
 	int64		result;
-	int64		filled_id = -1;
+	int64		filled_id;
 
 	if (format_stages_rows(relation->table->format) && moves_main && change->snapshot_id != -1)
 	{
@@ -115,12 +116,9 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 	result = history_change_add(relation, change, &has_moved);
 	if (!has_moved || change->is_tag || change->snapshot_id == -1)
 		return result;
-	if (strcmp(change->ref, "main") == 0)
-	{
-		if (change->kind != HISTORY_CHERRYPICK)
-			unseen_fields_check(relation, change->snapshot_id);
-		filled_id = fill_newer_columns(relation, change->snapshot_id);
-	}
+	if (strcmp(change->ref, "main") == 0 && change->kind != HISTORY_CHERRYPICK)
+		unseen_fields_check(relation, change->snapshot_id);
+	filled_id = fill_newer_columns(relation, change->ref, change->snapshot_id);
 	branch_check(relation, change->ref,
 				 change->kind == HISTORY_CHERRYPICK ? ENTRY_PICKED_FILES : ENTRY_SNAPSHOT,
 				 change->snapshot_id);
@@ -309,6 +307,33 @@ find_dropped_member(const LakeType *type, const LakeSchema *schema)
 	return NULL;
 }
 
+/*
+ * Returns a member of an earlier type, at any depth, whose name the present type gives to another
+ * field, or NULL.
+ */
+static const LakeField *
+find_replaced_member(const LakeType *old, const LakeType *present, const LakeSchema *schema)
+{
+	const LakeField *found = NULL;
+
+	if (!lake_type_is_nested(old) || present->kind != old->kind)
+		return NULL;
+	for (int i = 0; i < old->field_count && found == NULL; i++)
+	{
+		const LakeField *member = &old->fields[i];
+		const LakeField *kept = lake_schema_find_id(schema, member->id);
+
+		if (kept != NULL)
+			found = find_replaced_member(member->type, kept->type, schema);
+		for (int j = 0; kept == NULL && j < present->field_count; j++)
+		{
+			if (strings_equal(present->fields[j].name, member->name))
+				found = member;
+		}
+	}
+	return found;
+}
+
 void
 restore_report_dropped_attributes(const LakeRelation *relation, int64 snapshot_id)
 {
@@ -319,13 +344,26 @@ restore_report_dropped_attributes(const LakeRelation *relation, int64 snapshot_i
 	{
 		const LakeField *column = lake_schema_find_id(current, old->fields[i].id);
 		const LakeField *member = find_dropped_member(old->fields[i].type, current);
+		const LakeField *replaced;
 
-		if (column != NULL && member != NULL)
+		if (column == NULL || member == NULL)
+			continue;
+		replaced = find_replaced_member(old->fields[i].type, column->type, current);
+		if (replaced != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot restore attribute \"%s\" of column \"%s\" of table \"%s\"",
+						   name_from_lake(replaced->name), name_from_lake(column->name),
+						   relation->name),
+					errdetail("It has been dropped.  The new attribute of that name would be null."),
+					errhint("To read its values, pass snapshot %lld to lake.clone_table().  To go on without them, rename the new attribute.",
+							(long long) snapshot_id));
+		else
 			ereport(WARNING,
 					errmsg("dropped attribute \"%s\" of column \"%s\" of table \"%s\" is not restored",
 						   name_from_lake(member->name), name_from_lake(column->name),
 						   relation->name),
-					errdetail("Types keep their present definition.  A new attribute of that name does not have its values."),
+					errdetail("Types keep their present definition."),
 					errhint("To read them, pass snapshot %lld to lake.clone_table().",
 							(long long) snapshot_id));
 	}

@@ -62,7 +62,10 @@ extern RevertPath *restore_read_path(const LakeRelation *relation, int64 head_id
 extern void restore_report_dropped_columns(const LakeRelation *relation, int64 snapshot_id,
 										   const char *action);
 
-/* Warns if a column that the table still has lacks members that it had in a snapshot. */
+/*
+ * Warns if a column that the table still has lacks members that it had in a snapshot.  Raises 55000
+ * if a new member has the name of one, since queries would take its nulls for the earlier values.
+ */
 extern void restore_report_dropped_attributes(const LakeRelation *relation, int64 snapshot_id);
 
 /* Returns a palloc'd DETAIL about a snapshot's expired parent, which is -1 if it is unknown. */

@@ -6,7 +6,7 @@
  * row would appear to have changed on both sides.
  *
  * That would be wrong if one side has returned to an earlier snapshot since without being filled
- * again, as a new branch or another engine's rollback can.  Its rows then really are null, and an
+ * again, as in another engine's rollback or new branch.  Its rows then really are null, and an
  * UPDATE that fills them would be lost.
  */
 #include "postgres.h"
