@@ -62,6 +62,7 @@ def undo(db, when):
 
     insert, row = db.run("""SELECT _commit_snapshot_id, ("row").id FROM lake.changes(NULL::accounts)
         WHERE _change_type = 'insert' AND ("row").id IN (SELECT id FROM accounts WHERE id > 1)
+          AND _commit_snapshot_id IS NOT NULL
         ORDER BY 2 LIMIT 1""")[0]
     db.run(f"SELECT lake.revert_snapshot('accounts', {insert})")
     check_equal(f"{when}: a revert from a segment", sorted(db.run("TABLE accounts")),
