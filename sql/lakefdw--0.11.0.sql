@@ -1191,7 +1191,7 @@ CREATE TABLE lake_private.dropped_tables (
   metadata_location text NOT NULL,
   options text[] NOT NULL,
   script text[] NOT NULL,
-  parent oid NOT NULL DEFAULT 0,
+  parent oid,
   dropped_by text
 );
 COMMENT ON TABLE lake_private.dropped_tables IS

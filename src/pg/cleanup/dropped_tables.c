@@ -130,7 +130,8 @@ dropped_tables_list(const char *schema, const char *name)
 		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
 		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
 		table.script = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_SCRIPT]));
-		table.parent = DatumGetObjectId(values[DROPPED_PARENT]);
+		if (!nulls[DROPPED_PARENT])
+			table.parent = DatumGetObjectId(values[DROPPED_PARENT]);
 		table.dropped_by = nulls[DROPPED_BY] ? NULL : TextDatumGetCString(values[DROPPED_BY]);
 		tables = lappend_copy(tables, table);
 	}
