@@ -171,6 +171,13 @@ ALTER EVENT TRIGGER lakefdw_clear_leftovers ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_clear_leftovers IS
   'keeps the mirrors of dropped tables from obstructing a migration';
 
+CREATE FUNCTION lake.lakefdw_refuse_default(sample anyelement, column_name text, cause text)
+  RETURNS anyelement
+  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL SAFE;
+COMMENT ON FUNCTION lake.lakefdw_refuse_default(anyelement, text, text) IS
+  'internal: raises an error in place of a default that could not be imported';
+GRANT EXECUTE ON FUNCTION lake.lakefdw_refuse_default(anyelement, text, text) TO PUBLIC;
+
 -- These two triggers get the tag IMPORT FOREIGN SCHEMA.
 DROP EVENT TRIGGER lakefdw_collect_commands;
 CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start

@@ -269,6 +269,13 @@ COMMENT ON FUNCTION lake.drop_table(name, text, boolean) IS
 -- Schemas, partitioning and properties
 --
 
+CREATE FUNCTION lake.lakefdw_refuse_default(sample anyelement, column_name text, cause text)
+  RETURNS anyelement
+  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL SAFE;
+COMMENT ON FUNCTION lake.lakefdw_refuse_default(anyelement, text, text) IS
+  'internal: raises an error in place of a default that could not be imported';
+GRANT EXECUTE ON FUNCTION lake.lakefdw_refuse_default(anyelement, text, text) TO PUBLIC;
+
 CREATE FUNCTION lake.sync_table(rel regclass, add_columns boolean = true,
     drop_columns boolean = false)
   RETURNS TABLE (action text, column_name text, detail text)

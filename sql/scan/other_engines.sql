@@ -194,8 +194,17 @@ SET datestyle = ISO; SET timezone = UTC; RESET extra_float_digits;
 -- An INSERT must not store null where other engines would store that default.
 BEGIN;
 INSERT INTO defaults (id, bad) VALUES (0, 'supplied');
-INSERT INTO defaults (id) VALUES (0);
+SELECT try(command) FROM unnest(ARRAY[
+  'INSERT INTO defaults (id) VALUES (0)', 'INSERT INTO defaults (id, bad) VALUES (0, DEFAULT)',
+  'INSERT INTO defaults (id) SELECT id FROM defaults', 'UPDATE defaults SET bad = DEFAULT',
+  $$SELECT lake.merge('MERGE INTO defaults USING (SELECT 9 AS k) s ON id = k WHEN NOT MATCHED THEN INSERT (id) VALUES (k)')$$,
+  $$ALTER TABLE defaults ALTER bad SET DEFAULT 'own'; INSERT INTO defaults (id) VALUES (0) RETURNING bad$$,
+  'ALTER TABLE defaults ALTER bad DROP DEFAULT; INSERT INTO defaults (id) VALUES (0) RETURNING bad IS NULL']) command;
+COPY defaults (id) FROM stdin;
+0
+\.
 ROLLBACK;
+ALTER TABLE defaults ALTER bad DROP DEFAULT;
 CALL edit('defaults', '{schemas,0,fields,9,write-default}', 'null');
 CREATE FOREIGN TABLE inferred () SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');
 CREATE FOREIGN TABLE narrow (id int, p half) SERVER other_engines OPTIONS (namespace 'n', "table" 'defaults');

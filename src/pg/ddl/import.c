@@ -189,7 +189,7 @@ append_option(StringInfo sql, const char *name, const char *value)
 static void
 append_column(StringInfo sql, const ImportColumn *column)
 {
-	const char *literal = import_default_literal(column->field, column->type);
+	const char *expression = import_default_expression(column->field, column->type);
 
 	appendStringInfo(sql, "%s %s OPTIONS (", quote_identifier(column->name), column->type);
 	append_option(sql, "column_name", column->lake_name);
@@ -198,8 +198,8 @@ append_column(StringInfo sql, const ImportColumn *column)
 	appendStringInfo(sql, ", field_id '%d')", column->field_id);
 	if (column->not_null)
 		appendStringInfoString(sql, " NOT NULL");
-	if (literal != NULL)
-		appendStringInfo(sql, " DEFAULT %s", literal);
+	if (expression != NULL)
+		appendStringInfo(sql, " DEFAULT %s", expression);
 }
 
 /* The state of one IMPORT FOREIGN SCHEMA */

@@ -3,6 +3,9 @@
  *
  * PostgreSQL fills in omitted columns before a foreign-data wrapper sees the
  * row, so the default of a declared column has to be a local one.
+ *
+ * A column whose default has no literal gets one that raises an error.  Without
+ * any, new rows would have null where those of other engines have a value.
  */
 #include "postgres.h"
 
@@ -29,6 +32,8 @@
 #include "pg/util/try.h"
 #include "table/write_default.h"
 #include "types/vector.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_refuse_default);
 
 typedef struct DefaultValue
 {
@@ -89,24 +94,50 @@ output_exactly(Datum value, Oid type_oid)
 	return text;
 }
 
-/* Returns the write-default as a quoted literal, or NULL if unusable. */
+/*
+ * Returns the write-default as a quoted literal, or NULL if it is null or unusable.  Sets *error to
+ * the reason why it is unusable, or to NULL.
+ */
 static char *
-default_literal(const LakeField *field, Oid type_oid, int32 typmod)
+default_literal(const LakeField *field, Oid type_oid, int32 typmod, ErrorData **error)
 {
 	DefaultValue result = {field, type_oid};
-	ErrorData  *error;
 
 	result.converter = column_converter_create(CurrentMemoryContext, field->type, type_oid,
 											   typmod, name_from_lake(field->name));
-	error = lake_try(convert_default, &result);
-	if (error != NULL)
-		ereport(WARNING,
-				errcode(error->sqlerrcode),
-				errmsg("skipping default of column \"%s\": %s",
-					   name_from_lake(field->name), error->message));
-	if (error != NULL || result.is_null)
+	*error = lake_try(convert_default, &result);
+	if (*error != NULL || result.is_null)
 		return NULL;
 	return quote_literal_cstr(output_exactly(result.value, type_oid));
+}
+
+/* Returns the expression for a DEFAULT clause, or NULL if the write-default is null. */
+static char *
+default_expression(const LakeField *field, Oid type_oid, int32 typmod)
+{
+	ErrorData  *error;
+	char	   *literal = default_literal(field, type_oid, typmod, &error);
+
+	if (error == NULL)
+		return literal;
+	return psprintf("lake.lakefdw_refuse_default(NULL::%s, %s, %s)",
+					format_type_be_qualified(type_oid),
+					quote_literal_cstr(name_from_lake(field->name)),
+					quote_literal_cstr(error->message));
+}
+
+/* Stands in for an unusable default, and raises 0A000.  The first argument only gives the type. */
+Datum
+lakefdw_refuse_default(PG_FUNCTION_ARGS)
+{
+	const char *name = PG_ARGISNULL(1) ? "" : text_to_cstring(PG_GETARG_TEXT_PP(1));
+	const char *cause = PG_ARGISNULL(2) ? "" : text_to_cstring(PG_GETARG_TEXT_PP(2));
+
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot use the default of lake column \"%s\": %s", name, cause),
+			errhint("Supply a value for the column, or set or drop its default with ALTER TABLE."));
+	PG_RETURN_NULL();
 }
 
 char *
@@ -114,12 +145,25 @@ import_default_literal(const LakeField *field, const char *type_name)
 {
 	Oid			type_oid;
 	int32		typmod;
+	ErrorData  *error;
 
 	if (field->write_default == NULL)
 		return NULL;
 	/* The last argument is a bool in 15 and a pointer in later versions. */
 	parseTypeString(type_name, &type_oid, &typmod, 0);
-	return default_literal(field, type_oid, typmod);
+	return default_literal(field, type_oid, typmod, &error);
+}
+
+char *
+import_default_expression(const LakeField *field, const char *type_name)
+{
+	Oid			type_oid;
+	int32		typmod;
+
+	if (field->write_default == NULL)
+		return NULL;
+	parseTypeString(type_name, &type_oid, &typmod, 0);
+	return default_expression(field, type_oid, typmod);
 }
 
 /* Does the column have a default, an identity, or a domain default? */
@@ -141,7 +185,7 @@ import_column_default(Oid relid, AttrNumber attnum, const LakeField *field)
 	Oid			type_oid;
 	int32		typmod;
 	Oid			collation;
-	char	   *literal;
+	char	   *expression;
 
 	if (field->write_default == NULL || has_local_default(relid, attnum))
 		return;
@@ -149,10 +193,10 @@ import_column_default(Oid relid, AttrNumber attnum, const LakeField *field)
 	type_oid = getBaseTypeAndTypmod(type_oid, &typmod);
 	if (!typemap_is_readable(field->type, type_oid, typmod))
 		return;
-	literal = default_literal(field, type_oid, typmod);
-	if (literal == NULL)
+	expression = default_expression(field, type_oid, typmod);
+	if (expression == NULL)
 		return;
 	ddl_follow_lake(relid, true,
 					psprintf("ALTER %s SET DEFAULT %s",
-							 quote_identifier(get_attname(relid, attnum, false)), literal));
+							 quote_identifier(get_attname(relid, attnum, false)), expression));
 }

@@ -11,11 +11,16 @@
 /*
  * Returns the field's write-default as a palloc'd SQL literal for a column of
  * the SQL type type_name, or NULL if there is none.  A default that is invalid
- * or has no exact value in that type also yields NULL, with a warning, so that
- * the table can still be imported and read.
+ * or has no exact value in that type also yields NULL.
  */
 extern char *import_default_literal(const LakeField *field,
 									const char *type_name);
+
+/*
+ * Likewise, but for such a default returns an expression that raises an error, so that the table
+ * can still be imported and read.
+ */
+extern char *import_default_expression(const LakeField *field, const char *type_name);
 
 /*
  * Makes the field's write-default the DEFAULT of a column that was declared by

@@ -630,8 +630,6 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 	LakeModify *modify = result->ri_FdwState;
 
 	prefetch_source(plan_slot);
-	if (unlikely(modify->checked == NULL))
-		row_check_omitted(modify->insert_state, result, modify->relation);
 	if (checked_result(modify, estate, result) != result)
 		row_discard_lost_defaults(modify->insert_state, result, modify->relation, slot);
 	row_check_insert(modify->insert_state, checked_result(modify, estate, result), slot, plan_slot);

@@ -7,19 +7,14 @@
  */
 #include "postgres.h"
 
-#include "access/transam.h"
 #include "access/xact.h"
 #include "executor/executor.h"
-#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
-#include "pg/datum/to_datum.h"
 #include "pg/executor/modify/row_check.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
-#include "pg/util/runtime_pg.h"
-#include "table/write_default.h"
 
 /* Has this transaction moved the row that MERGE has matched in a heap partition? */
 static bool
@@ -95,60 +90,6 @@ row_check_target(EState *estate, ResultRelInfo *result, const LakeRelation *rela
 	}
 	MemoryContextSwitchTo(caller);
 	return target;
-}
-
-/* Says why an INSERT converts a value that it has not supplied. */
-static void
-default_error_context(void *name)
-{
-	errcontext("applying the lake table's default for column \"%s\"", (const char *) name);
-	errhint("Supply a value for the column, or give it a default with ALTER TABLE.");
-}
-
-/* Raises an error if a column's type cannot hold the write default of its field. */
-static void
-check_lake_default(const LakeColumn *column)
-{
-	ErrorContextCallback context = {
-		error_context_stack, default_error_context, unconstify(char *, column->name)
-	};
-	const uint32 row = 0;
-	Datum		value;
-	bool		is_null;
-
-	error_context_stack = &context;
-
-	/* Its literal could have run another role's constraints. */
-	if (lake_type_is_nested(column->field->type) && column->type_oid >= FirstNormalObjectId)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("column \"%s\" lacks the default of its lake column", column->name));
-	(void) column_converter_convert(column_converter_create(CurrentMemoryContext,
-															column->field->type, column->type_oid,
-															column->typmod, column->name),
-									write_default_vector(lake_current_arena(), column->field),
-									&row, 1, MaxAllocSize, CurrentMemoryContext, &value, &is_null);
-	error_context_stack = context.previous;
-}
-
-/* If the default can be converted, the user has dropped it from the column, and so chosen NULL. */
-void
-row_check_omitted(ModifyTableState *state, ResultRelInfo *result, const LakeRelation *relation)
-{
-	TupleDesc	desc = RelationGetDescr(result->ri_RelationDesc);
-
-	for (int i = 0; state->operation == CMD_INSERT && i < relation->column_count; i++)
-	{
-		const LakeColumn *column = &relation->columns[i];
-
-		if (column->field != NULL && column->field->write_default != NULL &&
-			!relation->is_replica && !relation->options->shares_schema &&
-			!TupleDescAttr(desc, i)->atthasdef && TupleDescAttr(desc, i)->attidentity == '\0' &&
-			get_typdefault(column->type_oid) == NULL &&
-			!bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber,
-						   ExecGetInsertedCols(result, state->ps.state)))
-			check_lake_default(column);
-	}
 }
 
 /* A value that the statement or a trigger has supplied stays, and the row writer rejects it. */

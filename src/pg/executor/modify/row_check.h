@@ -36,10 +36,6 @@ extern void row_check_insert(ModifyTableState *state,
 extern void row_check_update(EState *estate, ResultRelInfo *result,
 							 TupleTableSlot *slot);
 
-/* Raises an error if an INSERT would store NULL in place of a default that IMPORT has skipped. */
-extern void row_check_omitted(ModifyTableState *state, ResultRelInfo *result,
-							  const LakeRelation *relation);
-
 /* Discards a new row's defaults for the columns that another engine has dropped. */
 extern void row_discard_lost_defaults(ModifyTableState *state, ResultRelInfo *result,
 									  const LakeRelation *relation, TupleTableSlot *slot);
