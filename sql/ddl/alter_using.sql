@@ -248,6 +248,10 @@ SELECT stored(query) FROM unnest(ARRAY[
   'SELECT sum(v) a, max(CASE WHEN v > 2 THEN 0.5 ELSE 0 END) b FROM (VALUES (1.5), (2.25)) t (v)']) query;
 SET client_min_messages = warning;
 
+\set quotients 'SELECT k / 3e20 a, p / k * 1.195 b, avg(r / 7) OVER () c, stddev(p) OVER () d, r / 100.0 e, p / 10 * r f FROM sales'
+CREATE TABLE quotients USING iceberg WITH (server = 'convert') AS :quotients;
+SELECT count(*) FROM (TABLE quotients EXCEPT :quotients) changed;
+SELECT string_agg(type, ' ' ORDER BY field_id) FROM lake.schemas('quotients');
 DROP SCHEMA convert CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'convert';
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'convert';

@@ -40,7 +40,7 @@
 typedef struct Derivation
 {
 	bool		is_computed;	/* from more than untyped constants? */
-	bool		is_rounded;		/* is a quotient involved? */
+	bool		has_quotient;
 } Derivation;
 
 static int	expression_scale(Node *node, List *queries, Derivation *found);
@@ -73,47 +73,64 @@ constant_argument(Node *node)
 	return IsA(node, Const) && !((Const *) node)->constisnull ? (Const *) node : NULL;
 }
 
+static char *
+constant_text(const Const *constant)
+{
+	Oid			output;
+	bool		unused;
+
+	getTypeOutputInfo(constant->consttype, &output, &unused);
+	return OidOutputFunctionCall(output, constant->constvalue);
+}
+
 /* Returns the digits of a constant or declared numeric, or else too many for a product. */
 static int
 known_precision(Node *node)
 {
 	const Const *constant = constant_argument(strip_implicit_coercions(node));
 	int32		typmod = exprTypmod(node);
-	Oid			output;
-	bool		unused;
 	char	   *text;
 
 	if (constant == NULL)
 		return typmod < 0 ? UNKNOWN_SCALE : (typmod - VARHDRSZ) >> 16;
-	getTypeOutputInfo(constant->consttype, &output, &unused);
-	text = OidOutputFunctionCall(output, constant->constvalue);
+	text = constant_text(constant);
 	return strlen(text) - (text[0] == '-') - (strchr(text, '.') != NULL);
 }
 
-/* A product is exact or no decimal at all, unless the column is rounded anyway. */
+/* A product is exact or no decimal at all. */
 static int
 product_scale(List *args, List *queries, Derivation *found)
 {
 	int			left = expression_scale(linitial(args), queries, found);
 	int			right = expression_scale(lsecond(args), queries, found);
 
-	if (found->is_rounded)
-		return Min(left + right, Max(PRODUCT_SCALE, Max(left, right)));
 	return left + right <= Max(PRODUCT_SCALE, Max(left, right)) ||
 		known_precision(linitial(args)) + known_precision(lsecond(args)) <= DECIMAL_MAX_PRECISION ?
 		left + right : UNKNOWN_SCALE;
 }
 
-/* No scale fits all quotients.  This one keeps all digits if the divisor is a constant 10^n. */
+/* Is an argument one of the constants 1, 10, 100 and so on? */
+static bool
+is_power_of_ten(Node *node)
+{
+	const Const *constant = constant_argument(strip_implicit_coercions(node));
+	const char *text = constant == NULL ? "" : constant_text(constant);
+
+	return text[0] == '1' && text[1 + strspn(text + 1, "0.")] == '\0';
+}
+
+/* No scale fits all quotients, unless the division only moves the decimal point. */
 static int
 quotient_scale(List *args, List *queries, Derivation *found)
 {
-	int			scale = highest_scale(args, queries, found);
+	Node	   *divisor = lsecond(args);
+	int			scale;
 
-	found->is_rounded = true;
-	if (list_length(args) == 2 &&
-		constant_argument(strip_implicit_coercions(lsecond(args))) != NULL)
-		scale += known_precision(lsecond(args)) - expression_scale(lsecond(args), queries, found);
+	if (!is_power_of_ten(divisor))
+		return UNKNOWN_SCALE;
+	found->has_quotient = true;
+	scale = highest_scale(args, queries, found);
+	scale += known_precision(divisor) - expression_scale(divisor, queries, found);
 	return Max(scale, QUOTIENT_SCALE);
 }
 
@@ -140,8 +157,7 @@ call_scale(Oid function, List *args, List *queries, Derivation *found)
 	}
 	if (strcmp(name, "numeric_mul") == 0)
 		return product_scale(args, queries, found);
-	if (is_listed(name,
-				  " numeric_div avg stddev stddev_pop stddev_samp variance var_pop var_samp "))
+	if (strcmp(name, "numeric_div") == 0)
 		return quotient_scale(args, queries, found);
 	if (is_listed(name, " numeric numeric_add numeric_sub numeric_mod numeric_uminus numeric_uplus"
 				  " numeric_abs abs mod sum min max any_value mode percentile_disc lag lead"
@@ -290,7 +306,7 @@ expression_scale(Node *node, List *queries, Derivation *found)
 }
 
 static TupleDesc
-describe_result(const Query *query, bool is_exact)
+describe_result(const Query *query, bool is_export)
 {
 	TupleDesc	desc = ExecCleanTypeFromTL(query->commandType == CMD_SELECT ?
 										   query->targetList : query->returningList);
@@ -306,14 +322,9 @@ describe_result(const Query *query, bool is_exact)
 		decimal.scale = column_scale(query, i + 1, NIL, &found);
 
 		/* A constant's scale would round the values that replace it later. */
-		if (decimal.scale >= UNKNOWN_SCALE || (is_exact ? found.is_rounded : !found.is_computed))
+		if (decimal.scale >= UNKNOWN_SCALE || (is_export ? found.has_quotient : !found.is_computed))
 			continue;
 		(void) typemap_scalar(&decimal, &column->atttypmod);
-		if (found.is_rounded)
-			ereport(NOTICE,
-					errmsg("column \"%s\" is rounded to %d digits after the decimal point",
-						   NameStr(column->attname), decimal.scale),
-					errhint("Use round() or a cast to numeric(p, s) to choose the scale."));
 	}
 	return desc;
 }
