@@ -112,6 +112,21 @@ SET LOCAL constraint_exclusion = on;
 SELECT count(*), current_setting('constraint_exclusion') FROM old_rows() WHERE v < 0;
 ROLLBACK;
 
+-- A query finds the rows with which another engine has violated a constraint.
+BEGIN;
+CALL make('violated', 'k int, v int CHECK (v > 0), s text');
+CREATE FOREIGN TABLE engine (k int, v int, s text) SERVER verified OPTIONS (namespace 'n', "table" 'violated');
+ALTER TABLE top ATTACH PARTITION violated DEFAULT;
+ALTER TABLE top ADD CHECK (k > 0);
+INSERT INTO engine VALUES (-1, -1);
+SELECT count(*) FROM (TABLE violated UNION ALL TABLE other) u WHERE v < 0;
+SELECT count(*) FROM top WHERE v < 0;
+SELECT count(*) FROM (SELECT k FROM top UNION ALL SELECT k FROM other) u WHERE k < 0;
+SET LOCAL constraint_exclusion = on;
+SELECT count(*) FROM violated WHERE v < 0;
+SELECT count(*) FROM top WHERE k < 0;
+ROLLBACK;
+
 -- Queries on heap tables keep constraint exclusion.
 BEGIN;
 CREATE TABLE child (CHECK (v > 0)) INHERITS (other);

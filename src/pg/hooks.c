@@ -223,7 +223,7 @@ lake_relation_info(COMPAT_SIMPLE_REL_PARAMETERS)
 	whole_table_estimate_source(root, rel);
 	not_null_mask(root, rte->relid, rel);
 	add_member_placeholders(root, rte, rel);
-	plan_note_relation(rel);
+	plan_note_relation(root, rel);
 	vector_hooks.note_relation(root, rel);
 	row_marks_remove(root, rel);
 	if (root->parse->commandType == CMD_MERGE)

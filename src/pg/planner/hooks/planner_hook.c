@@ -9,11 +9,14 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "catalog/pg_class.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/supportnodes.h"
 #include "optimizer/cost.h"
 #include "rewrite/rewriteManip.h"
+#include "utils/syscache.h"
 
 #include "pg/config/guc.h"
 #include "pg/pending/open_relation.h"
@@ -24,6 +27,7 @@
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
@@ -184,14 +188,29 @@ plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 	return plan;
 }
 
+/*
+ * Does a table have CHECK constraints that the planner must not rely on, because other engines can
+ * violate them?  Those of an inheritance child are exempt, since they serve as its partition bounds.
+ */
+static bool
+has_unreliable_checks(const PlannerInfo *root, const RelOptInfo *rel)
+{
+	const AppendRelInfo *info = IS_OTHER_REL(rel) ? root->append_rel_array[rel->relid] : NULL;
+	Oid			relid = root->simple_rte_array[rel->relid]->relid;
+	Form_pg_class form = (Form_pg_class) GETSTRUCT(system_cached_row(RELOID, relid));
+
+	return form->relchecks > 0 &&
+		(form->relispartition || info == NULL || !OidIsValid(info->parent_reloid));
+}
+
 void
-plan_note_relation(RelOptInfo *rel)
+plan_note_relation(const PlannerInfo *root, RelOptInfo *rel)
 {
 	if (!is_planning || !plan_is_lake_rel(rel))
 		return;
 	plan_reads_lake = true;
-	if (guc_selects_version() &&
-		(IS_OTHER_REL(rel) || constraint_exclusion == CONSTRAINT_EXCLUSION_ON))
+	if ((IS_OTHER_REL(rel) || constraint_exclusion == CONSTRAINT_EXCLUSION_ON) &&
+		(guc_selects_version() || has_unreliable_checks(root, rel)))
 		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
 }
 

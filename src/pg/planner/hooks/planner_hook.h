@@ -12,10 +12,11 @@
 extern PlannedStmt *plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS);
 
 /*
- * Turns off constraint exclusion if rel is read in another version than the current one.
- * If it is a lake table, also sets plan_reads_lake.
- * Called from build_simple_rel_hook, before any relation of the query level is excluded.
+ * Turns off constraint exclusion if rel is read in another version than the current one, or if
+ * other engines could violate its CHECK constraints.  If it is a lake table, also sets
+ * plan_reads_lake.  Called from build_simple_rel_hook, before any relation of the query level is
+ * excluded.
  */
-extern void plan_note_relation(RelOptInfo *rel);
+extern void plan_note_relation(const PlannerInfo *root, RelOptInfo *rel);
 
 #endif							/* LAKE_PLANNER_HOOK_H */
