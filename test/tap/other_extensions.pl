@@ -173,6 +173,10 @@ sub check_object_audit
 		}
 	}
 
+	like(($node->psql('postgres', "$settings BEGIN; REVOKE ALL ON t FROM auditor;
+		GRANT SELECT (id) ON t TO auditor; SELECT * FROM lake.changes(NULL::t, NULL); ROLLBACK"))[2],
+		qr/AUDIT: OBJECT.*,READ,.*,audited\.t,/, 'a grant on a column selects lake.changes');
+
 	like(($node->psql('postgres', "COPY (SELECT generate_series(1, 30000)) TO '$node->{warehouse}/ids';
 		$settings SET min_parallel_table_scan_size = 0; SET client_min_messages = debug1;
 		COPY t FROM '$node->{warehouse}/ids'"))[2],

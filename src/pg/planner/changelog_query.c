@@ -251,6 +251,26 @@ make_reference(int varno)
 }
 
 /*
+ * Returns the whole row and each column, in the form of selectedCols.  The former covers the
+ * privileges, but pgaudit looks only at the latter for an audit role with grants on columns.
+ */
+static Bitmapset *
+all_columns(Oid relid)
+{
+	Relation	rel = relation_open(relid, AccessShareLock);
+	TupleDesc	desc = RelationGetDescr(rel);
+	Bitmapset  *columns = bms_make_singleton(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		if (!TupleDescAttr(desc, i)->attisdropped)
+			columns = bms_add_member(columns, i + 1 - FirstLowInvalidHeapAttributeNumber);
+	}
+	relation_close(rel, NoLock);
+	return columns;
+}
+
+/*
  * Rows are compared on all columns, whichever ones the query references, so
  * SELECT privilege is required on all of them.
  */
@@ -275,10 +295,7 @@ changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
 	compat_copy_reader(table, rte);
 	query->commandType = CMD_SELECT;
 	query->canSetTag = true;
-	compat_require_select(rows->subquery, table,
-						  bms_make_singleton(InvalidAttrNumber -
-											 FirstLowInvalidHeapAttributeNumber),
-						  view_owner);
+	compat_require_select(rows->subquery, table, all_columns(relid), view_owner);
 	query->rtable = list_make2(make_parts(call, relid, compat_check_as_user(rows->subquery, table),
 										  args, rte->eref->aliasname), rows);
 	query->jointree = makeFromExpr(list_make2(make_reference(PARTS_VARNO),
