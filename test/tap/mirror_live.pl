@@ -52,9 +52,13 @@ $node->safe_psql('live', "CREATE TABLE idle (LIKE t INCLUDING ALL); CREATE TABLE
 $node->safe_psql('postgres', 'CREATE DATABASE copied TEMPLATE live');
 foreach my $source (qw(t tiered))
 {
-	like(sql('copied', "DROP TABLE $source; SELECT count(*) FROM ${source}_lake"),
-		qr/^2\n.*WARNING:  mirror "${source}_lake" may lack changes/s, "a copy only warns when it drops $source");
+	like(sql('copied', "DROP TABLE $source"),
+		qr/cannot be written to mirror "${source}_lake".*HINT: .*lake.abandon_mirror/s,
+		"a copy does not drop $source with unwritten changes");
+	like(sql('copied', "SELECT FROM lake.abandon_mirror('$source'); DROP TABLE $source;
+		SELECT count(*) FROM ${source}_lake"), qr/^2$/m, 'the hint works');
 }
+unlike(sql('copied', 'DROP TABLE idle'), qr/ERROR/, 'a copy drops the source of an idle mirror');
 
 rename "$dir/live", "$dir/away" or BAIL_OUT($!);
 write_file("$dir/live", '');

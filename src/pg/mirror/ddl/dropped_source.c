@@ -10,8 +10,8 @@
  * 2. A cascade from any other object is noticed only when the rows are gone.  It fails unless the
  * mirror was up to date.
  *
- * 3. A copy of the database cannot write to the lake, but must be able to run migrations.  It
- * only warns.
+ * 3. A copy of the database cannot write to the lake, so it can drop a source only if the mirror
+ * is up to date.  The copy could be a restored database that has yet to be claimed.
  */
 #include "postgres.h"
 
@@ -51,14 +51,16 @@ lacks_changes(const Mirror *mirror)
 	return result;
 }
 
-/* Warns that a copy of the database could not write a dropped source's last changes. */
-static void
-warn_in_copy(const Mirror *mirror)
+/* Raises the error of the DROP in a copy of the database. */
+[[noreturn]] static void
+throw_in_copy(const Mirror *mirror)
 {
-	ereport(WARNING,
-			errmsg("mirror \"%s\" may lack changes of its dropped source",
-				   get_rel_name(mirror->target)),
-			errdetail("A copy of the database cannot write them to the lake."));
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot drop table \"%s\" because its rows cannot be written to mirror \"%s\"",
+				   get_rel_name(mirror->source), get_rel_name(mirror->target)),
+			errdetail("This database might be a copy of the one that refreshes the mirror."),
+			errhint("In a test copy, first call lake.abandon_mirror(), which keeps only the rows that the lake already has.  If the original is no longer in use, call lake.claim_catalog()."));
 }
 
 /*
@@ -156,7 +158,7 @@ dropped_source_write(const Mirror *mirror)
 	else
 		last.is_foreign = true;
 	if (last.is_foreign && was_behind)
-		warn_in_copy(mirror);
+		throw_in_copy(mirror);
 
 	/* Tiering explains its own refusals. */
 	if (error != NULL && is_tiered &&
@@ -183,11 +185,7 @@ dropped_source_check(const Mirror *mirror)
 	else
 		is_complete = !lacks_changes(mirror);
 
-	if (is_complete)
-		return;
-	if (!mirror_may_write(mirror))
-		warn_in_copy(mirror);
-	else
+	if (!is_complete)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				mirror->tiering_column != NULL ?

@@ -17,14 +17,14 @@ extern void dropped_source_probe(Mirror *mirror);
  * table.  The user must be allowed to drop the source.  Both tables must be locked exclusively.
  *
  * Raises an error with the SQLSTATE of the cause if the rows cannot be written.  Returns false if
- * this database must not write them, and has then warned of any that are lost.  The caller must
- * end such a mirror, or dropped_source_check() would refuse the command.
+ * the mirror is up to date but this database must not write to it, or if it stays stale.  The
+ * caller must end such a mirror, or dropped_source_check() would refuse the command.
  */
 extern bool dropped_source_write(const Mirror *mirror);
 
 /*
- * Raises 0A000 if a source has been dropped while its lake table lacked some of its changes.  In a
- * copy of the database, only warns.  The foreign table must still exist.
+ * Raises 0A000 if a source has been dropped while its lake table lacked some of its changes.  The
+ * foreign table must still exist.
  */
 extern void dropped_source_check(const Mirror *mirror);
 
