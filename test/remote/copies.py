@@ -1,20 +1,23 @@
-"""A copy of the database leaves the tables of a REST catalog alone, however it names that catalog.
+"""A copy of the database leaves the tables of an external catalog alone, however it names that catalog.
 
-Servers: s3 rest
+Servers: s3 rest moto
 """
 
 import os
 import subprocess
 
 import harness
+from aws_harness import AwsTest
 from lifecycle_rest import RestSupport
 
 
-class Copies(RestSupport, harness.LakeTest):
+class Copies:
     """The original has the tables "managed" and "mapped", and the catalog also has "unmapped"."""
 
+    can_rename = True
+
     def setUp(self):
-        original = self.create_database()
+        original = self.original = self.create_database()
         self.addCleanup(os.environ.update, PGDATABASE=os.environ["PGDATABASE"])
         os.environ["PGDATABASE"] = original
         super().setUp()
@@ -25,9 +28,9 @@ class Copies(RestSupport, harness.LakeTest):
             self.db.run(f"INSERT INTO {table} VALUES (1, 0)")
         self.db.run("DROP FOREIGN TABLE unmapped")
 
-    def create_database(self):
+    def create_database(self, *options):
         name = harness.unique_name()
-        subprocess.run(["createdb", name], check=True)
+        subprocess.run(["createdb", *options, name], check=True)
         self.addCleanup(subprocess.run, ["dropdb", "--force", name], check=True)
         return name
 
@@ -37,6 +40,9 @@ class Copies(RestSupport, harness.LakeTest):
         dump = subprocess.run(["pg_dump", *options], check=True, stdout=subprocess.PIPE).stdout
         subprocess.run(["psql", "-Xq1", "-vON_ERROR_STOP=1", "-f-", name], input=dump, check=True,
                        stdout=subprocess.DEVNULL)
+        return self.open_copy(name)
+
+    def open_copy(self, name):
         session = harness.Session(dbname=name, options=f"-c search_path={self.name}")
         self.addCleanup(session.close)
         return session
@@ -49,10 +55,12 @@ class Copies(RestSupport, harness.LakeTest):
             arguments = f"'{server}', '{self.name}.{table}'"
             for sql in (f"SELECT lake.drop_table({arguments})",
                         f"SELECT lake.drop_table({arguments}, purge => true)",
-                        f"SELECT lake.rename_table({arguments}, '{self.name}.other')",
                         f"""CREATE FOREIGN TABLE again (id int, v int) SERVER {server} OPTIONS ("table" '{table}');
                             TRUNCATE again"""):
                 self.assertFails(sql, "55000", "might be a copy", copy)
+            if self.can_rename:
+                self.assertFails(f"SELECT lake.rename_table({arguments}, '{self.name}.other')",
+                                 "55000", "might be a copy", copy)
 
     def check_copy(self, copy):
         before = self.state()
@@ -70,6 +78,24 @@ class Copies(RestSupport, harness.LakeTest):
     def test_schema_only_dump(self):
         self.check_copy(self.restore("--schema-only"))
 
+    def test_template(self):
+        self.db.close()
+        copy = self.open_copy(self.create_database("--template", self.original))
+        self.db = self.connect()
+        self.check_copy(copy)
+
+    def test_own_tables(self):
+        copy = self.restore("--schema-only")
+        copy.run("LOAD 'lakefdw'")
+        copy.run(f"CREATE TABLE own (id int) USING iceberg WITH (server = '{self.name}')")
+        copy.run("INSERT INTO own VALUES (1)")
+        copy.run("ALTER TABLE own RENAME TO renamed")
+        self.assertIsNotNone(self.request("renamed" if self.can_rename else "own"))
+        self.assertEqual(copy.value("SELECT count(*) FROM renamed"), 1)
+        copy.run("DROP TABLE renamed")
+
+
+class Rest(Copies, RestSupport, harness.LakeTest):
     def test_other_names_of_the_catalog(self):
         copy, before = self.restore("--schema-only"), self.state()
         alias = self.proxy(os.environ["REST_URI"]).url
@@ -80,14 +106,33 @@ class Copies(RestSupport, harness.LakeTest):
         self.check_refusals(copy, "fresh")
         self.assertEqual(self.state(), before)
 
-    def test_own_tables(self):
-        copy = self.restore("--schema-only")
-        copy.run("LOAD 'lakefdw'")
-        copy.run(f"CREATE TABLE own (id int) USING iceberg WITH (server = '{self.name}')")
-        copy.run("INSERT INTO own VALUES (1)")
-        copy.run("ALTER TABLE own RENAME TO renamed")
-        self.assertIsNotNone(self.request("renamed")["current-snapshot-id"])
-        copy.run("DROP TABLE renamed")
+
+class AwsCopies(Copies):
+    def test_other_names_of_the_catalog(self):
+        copy, before = self.restore("--schema-only"), self.state()
+        alias = self.proxy(os.environ["MOTO_ENDPOINT"])
+        alias.inject("POST", self.dispatch, times=None)
+        copy.run(f"ALTER SERVER {self.name} OPTIONS (SET {self.catalog}_endpoint '{alias.url}')")
+        self.check_refusals(copy, self.name)
+        copy.run(harness.server_sql("fresh", self.options))
+        self.check_refusals(copy, "fresh")
+        self.assertEqual(self.state(), before)
+
+
+class Glue(AwsCopies, AwsTest):
+    catalog = "glue"
+    can_rename = False
+
+    def request(self, table):
+        return self.call("GetTable", DatabaseName=self.name, Name=table)["Table"]
+
+
+class DynamoDb(AwsCopies, AwsTest):
+    catalog = "dynamodb"
+
+    def request(self, table):
+        key = {"identifier": {"S": f"{self.name}.{table}"}, "namespace": {"S": self.name}}
+        return self.call("GetItem", TableName="iceberg", Key=key)["Item"]
 
 
 if __name__ == "__main__":
