@@ -188,7 +188,10 @@ is(messages("INSERT INTO lake.saved_state VALUES ('0.10.0', 'version', '$_')"), 
   '{"mirror_tables": [null, [], "", "no.such", "a.b.c.d", "12", "app.plain", "app.plain"]}';
 
 new_database('TEMPLATE original');
-unlike(messages(for_all('DROP TABLE % CASCADE')), qr/ERROR/, 'a copy of the database can drop the tables');
+like(messages('DROP TABLE app.plain CASCADE'), qr/ERROR:  55000: .*lake.abandon_mirror/s,
+	'a copy of the database does not drop unwritten changes');
+unlike(messages(for_all("SELECT lake.set_tiering('%', transparent => false); SELECT lake.abandon_mirror('%');
+	DROP TABLE % CASCADE")), qr/ERROR/, 'it can drop the tables of abandoned mirrors');
 
 new_database();
 is(restore('dump-Fc', '--schema-only'), '', 'a schema-only restore has no errors');
