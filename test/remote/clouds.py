@@ -98,6 +98,7 @@ class CloudTests:
     def create_vending_server(self, config):
         catalog = ScriptedCatalog()
         catalog.location = f"{self.root}/{harness.unique_name()}"
+        catalog.put = lambda location, data: self.put_encoded(location.split("/", 3)[3], gzip.compress(data))
         catalog.extra = {"storage-credentials": [{"prefix": catalog.location, "config": config}]}
         self.create_server({}, catalog="rest", uri=catalog.url, warehouse=None)
 
@@ -407,7 +408,7 @@ class Gcs(CloudTests, harness.LakeTest):
         self.create_table("u")
         self.db.run(f"ALTER SERVER {self.name} OPTIONS "
                     f"(SET gcs_endpoint '{self.store.url}/{os.environ['GCS_BUCKET']}')")
-        self.assertFails("INSERT INTO u VALUES (1)", "58030")
+        self.assertFails("INSERT INTO u VALUES (1)", "58P01", "HINT.*endpoint")
 
     def test_vended_token(self):
         self.require_tokens("vended")

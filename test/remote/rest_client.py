@@ -86,7 +86,7 @@ class Import(RestTest):
 
 class Conflicts(RestTest):
     def test_metadata_files_are_not_read(self):
-        """This catalog writes none."""
+        """This catalog writes none for a table with rows."""
         self.db.run("BEGIN; DELETE FROM t WHERE id = 1")
         self.connect().run("DELETE FROM t WHERE id = 1")
         self.assertFails("COMMIT", "40001")

@@ -111,8 +111,14 @@ class Rest(Mistake, harness.LakeTest):
     def test_missing_metadata_file(self):
         self.create_table()
         self.s3.inject("GET .*metadata.json", "status", status=404, code="NoSuchKey", times=None)
-        self.db.run(f"{INSERT}; {INSERT}")
-        self.assertRegex("".join(self.db.connection.notices), r"^WARNING: +metadata file .*\nDETAIL.*\nHINT.*\n$")
+        self.assertFails(INSERT, "58P01", "HINT.*endpoint and path_map")
+        self.assertEqual(self.db.run("SELECT * FROM lake.snapshots('t')"), [])
+        self.s3.clear()
+        self.db.run(INSERT)
+
+        # Once the table has rows, the file is not needed.
+        self.s3.inject("GET .*metadata.json", "status", status=404, code="NoSuchKey", times=None)
+        self.db.run(INSERT)
         self.assertEqual(self.db.value("SELECT count(*) FROM t"), 2)
 
     def test_failed_check(self):

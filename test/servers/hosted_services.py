@@ -84,10 +84,6 @@ class Service(ScriptedCatalog):
         if "vended-credentials" in self.headers.get(DELEGATION, ""):
             table["storage-credentials"] = [{"prefix": table["metadata"]["location"], "config": self.vended_keys()}]
 
-    def put(self, location, data):
-        _, _, bucket, key = location.split("/", 3)
-        s3_client.request("PUT", key, data, bucket)
-
     def refuse_in_storage(self, pattern, status, code):
         def refuse(handler):
             self.refusals.append(handler.entry.request)

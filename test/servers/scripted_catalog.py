@@ -217,8 +217,18 @@ class ScriptedCatalog(proxy.Proxy):
     def new_location(self, namespace, name):
         return f"{self.location}/{uuid.uuid4().hex}"
 
+    def put(self, location, data):
+        """Write a file.  Tests of other stores than S3 replace this method."""
+        if location.startswith("s3://"):
+            _, _, bucket, key = location.split("/", 3)
+            s3_client.request("PUT", key, data, bucket)
+
     def version(self, metadata, previous=None):
         location = f"{metadata['location']}/metadata/00000-{uuid.uuid4()}.metadata.json"
+
+        # Before its first write, a client checks that this file exists.
+        if "main" not in metadata["refs"]:
+            self.put(location, b"")
         return {"metadata": metadata, "metadata-location": location}
 
     def changed(self, request):

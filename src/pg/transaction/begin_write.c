@@ -40,8 +40,8 @@
 /*
  * A catalog's server sends us the metadata, so we can write to an empty table without reading any
  * file.  With a wrong endpoint, we would commit files that nobody else can find.  Whether we see
- * the server's metadata file shows whether we reach the same storage, but some catalogs write none,
- * and some vend credentials that cannot read it.
+ * the server's metadata file shows whether we reach the same storage, unless the catalog vends
+ * credentials that cannot read it.
  */
 
 typedef struct FileProbe
@@ -87,9 +87,8 @@ is_missing(ObjectStore *store, const char *location)
 
 /*
  * Looks for the metadata file of a committed version, through the relation's
- * store.  If the file is missing, raises 58P01 if the endpoint seems to be
- * wrong, and a warning otherwise.  Raises 08006 if the store is unreachable, and
- * does nothing after other failures, such as a denial.
+ * store.  Raises 58P01 if the file is missing, and 08006 if the store is
+ * unreachable.  Does nothing after other failures, such as a denial.
  */
 static void
 storage_check_metadata(const LakeRelation *relation)
@@ -103,12 +102,12 @@ storage_check_metadata(const LakeRelation *relation)
 	backend = lake_store_resolve(relation->store, lake_current_arena(), location, &candidates);
 	if (backend->missing_hint != NULL)
 		store_throw_missing(backend, "metadata file", location);
-	ereport(WARNING,
+	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_FILE),
 			errmsg("metadata file \"%s\" of foreign table \"%s\" does not exist",
 				   name_from_lake(location), relation->name),
-			errdetail("If the catalog has written this file, other engines will not find the files that are written here."),
-			errhint("Check that the server's endpoint and path_map lead to the storage that the catalog uses."));
+			errdetail("Other engines might not find the files that would be written here."),
+			errhint("Check that the server's endpoint and path_map lead to the storage that the catalog uses.  If the catalog writes no metadata files, add the first rows with another engine."));
 }
 
 /* ---- beginning a write ---- */
