@@ -100,7 +100,7 @@ INSERT INTO calls VALUES
 CREATE VIEW functions AS
   SELECT proname AS function, proargnames[:pronargs] AS names, pronargs - pronargdefaults AS required, proisstrict
   FROM pg_proc WHERE pronamespace = 'lake'::regnamespace AND provolatile = 'v' AND prokind = 'f' AND pronargs > 0
-    AND provariadic = 0
+    AND provariadic = 0 AND proname !~ '^lakefdw_'
     -- This overload cannot have defaults, so it takes nulls instead; see the test mirror_schema.
     AND (proname, pronargs) <> ('mirror_schema', 4);
 

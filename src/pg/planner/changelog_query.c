@@ -259,7 +259,7 @@ all_columns(Oid relid)
 {
 	Relation	rel = relation_open(relid, AccessShareLock);
 	TupleDesc	desc = RelationGetDescr(rel);
-	Bitmapset  *columns = bms_make_singleton(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber);
+	Bitmapset  *columns = bms_make_singleton(-FirstLowInvalidHeapAttributeNumber);
 
 	for (int i = 0; i < desc->natts; i++)
 	{

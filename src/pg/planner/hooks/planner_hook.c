@@ -190,7 +190,7 @@ plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 
 /*
  * Does a table have CHECK constraints that the planner must not rely on, because other engines can
- * violate them?  Those of an inheritance child are exempt, since they serve as its partition bounds.
+ * violate them?  Those of an inheritance child are exempt, since they are its partition bounds.
  */
 static bool
 has_unreliable_checks(const PlannerInfo *root, const RelOptInfo *rel)
