@@ -103,6 +103,15 @@ class WithStartFrom(harness.LakeTest):
             self.create(f"t{head}", checkpoint, head)
             self.cost(self.connect(), f"t{head}")
 
+    def test_partly_cleaned_log_does_not_hide_the_head(self):
+        self.create("t", 90, 95)
+        self.cost(self.db, "t")
+        log = "t/_delta_log/"
+        self.blobs[f"{log}{200:020}.checkpoint.parquet"] = self.blobs[f"{log}{90:020}.checkpoint.parquet"]
+        self.blobs[f"{log}{200:020}.json"] = b'{"commitInfo":{}}\n'
+        self.blobs[f"{log}_last_checkpoint"] = b'{"version":200,"size":2}'
+        self.assertEqual(self.db.run("TABLE t"), [])
+
 
 class WithoutStartFrom(WithStartFrom):
     has_start_from = False

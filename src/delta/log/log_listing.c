@@ -35,6 +35,9 @@
 /* The fewest versions that list_by_prefix() asks for at once, as a number of digits */
 #define MIN_OPEN_DIGITS 2
 
+/* How often list_from_hint() follows a checkpoint before it lists the whole log */
+#define MAX_HINTS	3
+
 /* The store limits each listing, and this limits all those of list_by_prefix() together. */
 #define MAX_LISTED_BYTES ((size_t) 256 << 20)
 
@@ -160,8 +163,8 @@ find_parts(LakeArena *arena, const char *table_location, const LakeListEntry *en
 
 /*
  * Lists the log in blocks of versions that share a prefix, starting with the block of "first".
- * Versions have no gaps, so a block without its last version is the end.  The blocks grow, in case
- * the end is far away.
+ * A block without its last version is taken for the end; see list_from_hint().  The blocks grow, in
+ * case the end is far away.
  */
 static LakeListEntry *
 list_by_prefix(LakeArena *arena, ObjectStore *store, const char *log, int64_t first, size_t *total)
@@ -284,25 +287,6 @@ log_read_hint(LakeArena *parent, ObjectStore *store, const char *table_location)
 	return version < 0 || version > DELTA_MAX_VERSION ? 0 : version;
 }
 
-static LogListing
-list_from_hint(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version,
-			   int64_t hint, bool *is_after_ignored)
-{
-	if (hint > 0 && hint <= version)
-	{
-		LogListing	listing = list_from(arena, store, table_location, hint, is_after_ignored);
-		const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
-
-		/* If cleanup has passed the hint, list_by_prefix() may have taken that gap for the end. */
-		if (checkpoint != NULL && checkpoint->version >= hint &&
-			(!*is_after_ignored || log_find_commit(&listing, hint) != NULL))
-			return listing;
-	}
-	return list_from(arena, store, table_location, 0, is_after_ignored);
-}
-
-/* ---- reusing a listing ---- */
-
 static int64_t
 latest_checkpoint(const LogListing *listing)
 {
@@ -319,6 +303,36 @@ latest_version(const LogListing *listing)
 
 	return commit > latest_checkpoint(listing) ? commit : latest_checkpoint(listing);
 }
+
+/*
+ * Lists the log from the checkpoint "hint" if that is enough for a version, and otherwise in full.
+ *
+ * Cleanup deletes files in any order, and list_by_prefix() takes such a gap for the end.  Cleanup
+ * never passes the version in _last_checkpoint, so a listing that reaches it has no gap after it.
+ */
+static LogListing
+list_from_hint(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version,
+			   int64_t hint, bool *is_after_ignored)
+{
+	for (int tries = 0; tries < MAX_HINTS && hint > 0 && hint <= version; tries++)
+	{
+		LogListing	listing = list_from(arena, store, table_location, hint, is_after_ignored);
+		const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
+
+		if (checkpoint == NULL || checkpoint->version < hint)
+			break;
+		if (!*is_after_ignored)
+			return listing;
+		if (log_find_commit(&listing, hint) == NULL)
+			break;
+		hint = log_read_hint(arena, store, table_location);
+		if (hint > 0 && hint <= latest_version(&listing))
+			return listing;
+	}
+	return list_from(arena, store, table_location, 0, is_after_ignored);
+}
+
+/* ---- reusing a listing ---- */
 
 /* Identifies a log and the credentials for it.  Returns 0 if its listings are not kept. */
 static uint64_t
