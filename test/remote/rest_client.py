@@ -572,6 +572,13 @@ class Endpoints(RestTest):
                          "42501", "HINT.*option endpoint", self.connect())
         self.assertEqual(self.requests("CONNECT"), [])
 
+    def test_creation_asks_no_default_host(self):
+        location = json.dumps({"namespace": [self.name], "properties": {"location": self.rest.location}})
+        self.rest.inject(f"GET .*/namespaces/{self.name}$", "status", times=None, status=200, body=location)
+        self.rest.extra = {"config": {"s3.endpoint": self.s3.url} | KEYS}
+        self.create_table("v")
+        self.assertEqual(self.requests("CONNECT"), [])
+
     def test_other_clouds(self):
         self.alter_mapping("gcs_token 'a', azure_sas_token 'sig=a'")
         self.alter("azure_account 'a'")
@@ -690,6 +697,25 @@ class Delegation(RestTest):
         self.db.run(INSERT)
         self.assertSum(13)
         self.assertEqual(len(self.requests("POST .*/t/sign")), 1)
+
+    def test_signer_shares_the_retry_timeout(self):
+        def throttle(handler):
+            """Sign every second request, and ask for a second's pause after the others."""
+            if len(signed) == len(refused):
+                refused.append(handler.path)
+                handler.respond(429, {"Retry-After": "1"}, b"")
+            else:
+                signed.append(handler.path)
+                handler.respond(*handler.forward())
+
+        signed, refused = [], []
+        self.rest.has_table_signer = True
+        self.rest.extra["config"] = {"s3.remote-signing-enabled": "true"}
+        self.alter("retry_timeout '1500ms'")
+        self.rest.inject("POST .*/sign", throttle, times=None)
+        self.s3.inject("GET", "status", times=None, status=503)
+        self.assertFails(SUM, "58030", "429")
+        self.assertLessEqual(len(signed), 2)
 
     def test_remote_signing(self):
         config = self.rest.extra["config"] = {"s3.remote-signing-enabled": "true"}

@@ -341,12 +341,20 @@ check_directory(Creation *creation, LakeArena *scratch, const char *root,
 	creation->is_placed = true;
 }
 
-/* Checks the directory that is named after the table, before creating it. */
+/*
+ * Checks the directory that is named after the table, before creating it.  That is left to
+ * check_actual_directory() if only the new table's settings can tell which host has the directory.
+ */
 static void
 check_likely_directory(LakeArena *scratch, void *arg)
 {
 	Creation   *creation = arg;
+	const RestAccess *access = access_of(creation->catalog);
+	const char *path = lake_store_canonical(creation->catalog->store, scratch, creation->likely);
 
+	if (rest_endpoint_is_default(access->properties, path) &&
+		rest_client_service(access->client)->aws_name == NULL)
+		return;
 	check_directory(creation, scratch, creation->likely, creation->likely, 0);
 }
 

@@ -157,6 +157,17 @@ rest_endpoints_find(LakeArena *arena, const RestTable *table, const Properties *
 	return found;
 }
 
+bool
+rest_endpoint_is_default(const Properties *base, const char *path)
+{
+	for (size_t i = 0; i < SERVICE_COUNT; i++)
+	{
+		if (location_has_scheme(path, services[i].scheme))
+			return properties_get(base, services[i].key) == NULL;
+	}
+	return false;
+}
+
 /* The message shows only the host and port, because the rest of a URL can contain secrets. */
 void
 rest_endpoints_check(LakeArena *arena, const Properties *endpoints, const Properties *base,

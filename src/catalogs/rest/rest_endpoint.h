@@ -24,6 +24,9 @@ extern Properties *rest_endpoints_find(LakeArena *arena, const RestTable *table,
 extern void rest_endpoints_check(LakeArena *arena, const Properties *endpoints,
 								 const Properties *base, const char *path);
 
+/* Do the user's settings in base leave it to a default which host has a normalized path? */
+extern bool rest_endpoint_is_default(const Properties *base, const char *path);
+
 /*
  * Returns the Blob service that a catalog's settings name for the account of a normalized
  * location, in arena.  Returns NULL if they name none, or if it is the public one.

@@ -121,9 +121,13 @@ describe_request(LakeArena *arena, const char *region, const HttpRequest *reques
 	return json;
 }
 
-/* Sends a RemoteSignRequest, with what the table's RemoteSigningConfig adds to it. */
+/*
+ * Sends a RemoteSignRequest, with what the table's RemoteSigningConfig adds to it.  It shares the
+ * deadline of the request to sign.
+ */
 static const HttpResponse *
-post(const RestSigner *signer, LakeArena *arena, const char *url, LakeJson *body)
+post(const RestSigner *signer, LakeArena *arena, const char *url, LakeJson *body,
+	 const HttpRequest *request)
 {
 	const char *text = properties_get(signer->grant, REST_SIGNING_CONFIG);
 	LakeJson   *config = json_parse(arena, text_as_bytes(text != NULL ? text : "{}"),
@@ -136,6 +140,7 @@ post(const RestSigner *signer, LakeArena *arena, const char *url, LakeJson *body
 	set_headers(arena, &call, json_find(config, "headers"));
 	rest_use_token(&call, signer->token);
 	call.at_most_once = false;
+	call.waited_us = request->waited_us;
 	call.max_body = MAX_RESPONSE_BYTES;
 	return rest_send(signer->client, arena, &call);
 }
@@ -153,11 +158,11 @@ rest_signer_call(const RestSigner *signer, LakeArena *arena, const char *region,
 	const HttpResponse *old;
 
 	if (names_signer(signer->grant) || rest_client_has(signer->client, REST_OLD_SIGNER))
-		return post(signer, arena, old_signer_url(signer, arena), body);
-	response = post(signer, arena, table_signer_url(signer, arena), body);
+		return post(signer, arena, old_signer_url(signer, arena), body, request);
+	response = post(signer, arena, table_signer_url(signer, arena), body, request);
 	if (response->status != 403 && !rest_is_refused(arena, response))
 		return response;
-	old = post(signer, arena, old_signer_url(signer, arena), body);
+	old = post(signer, arena, old_signer_url(signer, arena), body, request);
 	if (http_succeeded(old))
 		rest_client_learn(signer->client, REST_OLD_SIGNER);
 	return http_succeeded(old) || (old->status == 403 && response->status != 403) ? old : response;

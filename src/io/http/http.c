@@ -103,12 +103,17 @@ start_attempt(HttpCall *call)
 {
 	HttpRequest copy = call->request;
 	size_t		size = (size_t) copy.headers.count * sizeof(HttpHeader);
+	uint64_t	earlier_wait_us = http_total_wait_us;
 
 	if (size > 0)
 		copy.headers.items = memcpy(lake_alloc_raw(call->arena, size),
 									copy.headers.items, size);
+	copy.waited_us = call->waited_us;
 	if (copy.authorize != NULL)
 		copy.authorize(copy.arg, call->arena, &copy);
+
+	/* Otherwise each attempt could wait a whole deadline for credentials. */
+	call->waited_us += (int64_t) (http_total_wait_us - earlier_wait_us);
 	http_request_check(call->arena, &copy);
 
 	lake_free(call->arena, call->transfer->body.data);
@@ -139,6 +144,7 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 	call->transfer = lake_alloc(arena, sizeof *call->transfer);
 	call->transfer->rival = call->transfer;
 	call->request = *request;
+	call->waited_us = request->waited_us;
 	if (request->dst == NULL && request->max_body == 0)
 		call->request.max_body = HTTP_DEFAULT_MAX_BODY;
 	if (options != NULL)

@@ -124,6 +124,12 @@ struct HttpRequest
 	 */
 	int64_t		repeat_window_ms;
 
+	/*
+	 * The part of the deadline that is already used up.  It is current in the
+	 * copy that authorize receives, which can pass it to its own requests.
+	 */
+	int64_t		waited_us;
+
 	/* May it be sent again while in progress, or before it is awaited? */
 	HedgeClass	hedge;
 
