@@ -283,13 +283,21 @@ days_in_month(int year, int month)
 	return days[month - 1] + (month == 2 && year % 4 == 0 && (year % 100 != 0 || year % 400 == 0));
 }
 
+static int
+day_position(unsigned reading)
+{
+	if (reading == READING_DMY)
+		return 0;
+	return reading == READING_MDY ? 1 : 2;
+}
+
 static bool
 read_date(const DateFields *date, unsigned reading, char *out)
 {
 	const DateField *fields = date->fields;
 	DateField	year = fields[reading == READING_YMD ? 0 : 2];
 	DateField	month = fields[reading == READING_MDY ? 0 : 1];
-	DateField	day = fields[reading == READING_DMY ? 0 : reading == READING_MDY ? 1 : 2];
+	DateField	day = fields[day_position(reading)];
 	size_t		length;
 
 	if (year.digits == 2)

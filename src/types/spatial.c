@@ -240,7 +240,11 @@ copy_header(WkbCopy *copy, int depth, uint32_t *type)
 		copy->facts.srid = (int32_t) srid;
 	}
 	*type = word & ~(FLAG_Z | FLAG_M | FLAG_SRID);
-	dimensions = *type / ISO_STEP | ((word & FLAG_Z) != 0 ? 1 : 0) | ((word & FLAG_M) != 0 ? 2 : 0);
+	dimensions = *type / ISO_STEP;
+	if ((word & FLAG_Z) != 0)
+		dimensions |= 1;
+	if ((word & FLAG_M) != 0)
+		dimensions |= 2;
 	*type = *type % ISO_STEP + dimensions * ISO_STEP;
 	buffer_append_byte(copy->out, order);
 	append_word(copy->out, *type, copy->is_big_endian);
