@@ -86,6 +86,17 @@ TABLE stored;
 SELECT ways(E'k\tn\na\t1.200\nb\t' || other, 'k text, n numeric') FROM unnest(ARRAY['3.000', '3', '0,5']) other;
 SELECT peek('a.csv', E'k;m\na;1.200\nb;19,50\n', 'k text, m money');
 
+-- A column that could have lists or codes decides the decimal mark only for itself.
+SELECT ways(contents, columns), ways(contents, columns, $$, decimal_separator '$$ || mark || $$'$$) FROM (VALUES
+  (E'tags;n\n1,5;1.200\n2,17;3.125\n', 'tags text, n numeric', '.'),
+  (E'tags\tn\n1,5\t1.200\n', 'tags text, n numeric', '.'),
+  (E'tags,n\n"1,5",1.200\n', 'tags text, n numeric', '.'),
+  (E'section;n\n1.5;1,200\n', 'section text, n numeric', ',')) v (contents, columns, mark);
+SELECT peek('a.csv', contents, 'n numeric') FROM unnest(ARRAY[E'tags;n\n1,5;1.200\n', E'tags\tn\n1,5\t1.200\n',
+  E'tags;n\n' || repeat(E'1,5;\n', 1100) || E'1,5;1.200\n', E'price;n\n19,50;1.200\n']) contents;
+SELECT peek('a.csv', E'x;n\n' || x || E';1.200\n') FROM unnest(ARRAY['19,50', '-1,5', '1,05', '1.000,5', E'1.000;1\n1,5']) x;
+SELECT peek('a.csv', E'x;n\n1,5;3\n');
+
 -- Lines that are not data are refused with their cause.
 CREATE FUNCTION hint(contents text, columns text = '', name text = 'a.csv') RETURNS text LANGUAGE plpgsql AS $$
 DECLARE hint text;
@@ -105,7 +116,10 @@ SELECT ways(E'name,score,n\nTotal,absent,\nal,5,1\n', 'name text, score text, n 
 
 -- A first line that would be a valid row is not lost.
 SELECT ways(E'inf,a\n3,b\n', 'x float8, s text');
-SELECT hint(E'A7,a\n3,b\n', 'id text, s text');
+SELECT hint(E'none,a\n3,b\n', 'id text, s text');
+SELECT ways(code || E',a\n3,b\n', 'id text, s text'), ways(code || E',a\n3,b\n', 'id text, s text', $$, header 'false'$$)
+FROM unnest(ARRAY['A7', '12b']) code;
+SELECT peek('a.csv', header || E'\n3,b,4\n') FROM unnest(ARRAY['Q1,s,Q2', 'id,s,Q2']) header;
 CALL put('blank/1.csv', E'\n');
 SELECT ways(E'k,n\nx,1\n', 'k text, n text', name => 'blank/2.csv'),
   outcome(format('CREATE TABLE t (k text, n text); COPY t FROM %L (format csv)', 'file://' || here('blank')));
@@ -150,10 +164,60 @@ SELECT peek('a.json', '{"userId": 1, "user_id": 2, "id": 3} {"_id": 4, "q11": 5,
 COPY (SELECT 1 AS id, 2 AS user_id) TO :'url';
 \set url 'file://' :here '/renamed/2.parquet'
 COPY (SELECT 3 AS id, 4 AS "userId") TO :'url';
-SELECT outcome(format(command, columns, 'file://' || here('renamed')))
+SELECT replace(outcome(format(command, columns, 'file://' || here('renamed'))), here(''), '')
 FROM unnest(ARRAY['id int, user_id int', 'id int, user_id int, "userId" int']) columns,
   unnest(ARRAY['CREATE TABLE t (%s); COPY t FROM %L (format parquet)',
     $$CREATE FOREIGN TABLE t (%s) SERVER saved_files OPTIONS (location %L, format 'parquet')$$]) command;
+
+-- Later files give a field an unrelated name.  One that occurs beside the column is no such name.
+DO $$ BEGIN
+  FOR i IN 1 .. 3 LOOP
+    EXECUTE format('COPY (SELECT %s AS id, 0 AS other, 7 AS %s) TO %L', i, (ARRAY['buyer', 'customer', 'buyer'])[i],
+                   'file://' || here(format('moved/%s.parquet', i)));
+    EXECUTE format('COPY (SELECT %s AS id, 0 AS other %s) TO %L', i, (ARRAY['', ', 7 AS buyer', ''])[i],
+                   'file://' || here(format('grown/%s.parquet', i)));
+  END LOOP;
+END $$;
+CALL put('moved_json/1.json', '{"id": 1, "other": 0, "buyer": 7}');
+CALL put('moved_json/2.json', '{"id": 2, "other": 0, "customer": 7}');
+CALL put('grown_json/1.json', '{"id": 1, "other": 0} {"id": 2, "other": 0, "rare": 1} {"id": 3, "other": 0}');
+CALL put('grown_json/2.json', '{"id": 4, "other": 0, "buyer": 7}');
+SELECT path, string_agg(DISTINCT replace(outcome(format(command, columns, 'file://' || here(path),
+         coalesce(substring(path, 'json'), 'parquet'))), 'file://' || here(''), ''), ' | ')
+FROM unnest(ARRAY['moved', 'moved_json', 'grown', 'grown_json']) path,
+  unnest(ARRAY['id int, buyer int', 'id int, buyer int, customer int, other int']) columns,
+  unnest(ARRAY['CREATE TABLE t (%s); COPY t FROM %L (format %L)',
+    'CREATE FOREIGN TABLE t (%s) SERVER saved_files OPTIONS (location %L, format %L)']) command
+WHERE path ~ 'moved' OR columns !~ 'customer' GROUP BY path, columns ORDER BY path, columns;
+SELECT replace(outcome(format($$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files
+  OPTIONS (location %L, format 'parquet', sample_files '2')$$, here('moved'))), here(''), '');
+
+-- The hint works for a table that existed before the new name.
+\set location :here '/moved'
+\! mv "$HERE/moved/2.parquet" "$HERE"
+CREATE FOREIGN TABLE moved (id int, buyer int) SERVER saved_files OPTIONS (location :'location', format 'parquet');
+\! mv "$HERE/2.parquet" "$HERE/moved"
+SELECT attempt('TABLE moved');
+ALTER FOREIGN TABLE moved ADD customer int;
+SELECT id, coalesce(buyer, customer) FROM moved ORDER BY 1;
+
+-- A query reports lines of only delimiters once, whichever processes skip them.
+CALL put('unused/1.csv', E'k,n\na,1\n,\n');
+CALL put('unused/2.csv', E'k,n\n,\nb,2\n,\n');
+CALL map('unused', 'unused');
+SET client_min_messages = notice;
+SELECT count(*) FROM unused;
+SELECT sum(a.n) FROM unused a, unused b;
+BEGIN;
+SET LOCAL max_parallel_workers_per_gather = 2;
+SET LOCAL parallel_setup_cost = 0;
+SET LOCAL parallel_tuple_cost = 0;
+SET LOCAL parallel_leader_participation = off;
+SELECT sum(n) FROM unused;
+COMMIT;
+ALTER FOREIGN TABLE unused OPTIONS (null '');
+SELECT count(*) FROM unused;
+SET client_min_messages = warning;
 
 -- Workers share the spelling, and what they have seen of the keys.
 SET max_parallel_workers_per_gather = 1;
@@ -162,6 +226,8 @@ CALL put('p.json', repeat(E'{"k": "a", "x": 1}\n', 200) || '{"n": 1}');
 SELECT outcome(format($$CREATE TABLE l (k text, %s numeric(8,1)) USING iceberg; COPY l FROM %L;
   CREATE VIEW t AS SELECT count(*), min(k), sum(%1$s) FROM l$$, name, 'file://' || here(path)))
 FROM (VALUES ('n', 'p.csv'), ('n', 'p.json'), ('m', 'p.json')) v (name, path);
+SELECT replace(outcome(format($$CREATE TABLE t (id int, buyer int) USING iceberg; COPY t FROM %L (format 'json')$$,
+  'file://' || here('moved_json'))), here(''), '');
 CALL put('late/1.csv', E'k,d\n' || repeat(E'1,\n,\n', 1100) || repeat(E'2,04/03/2024\n', 500));
 CALL put('late/2.csv', E'k,d\n3,25/03/2024\n');
 CREATE TABLE late (k int, d date) USING iceberg;

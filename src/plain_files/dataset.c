@@ -408,6 +408,8 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->schema.fields = inference.row.fields;
 	dataset->schema.field_count = inference.row.field_count;
 	dataset->has_mixed_types = inference.has_mixed_types;
+	dataset->layouts = lake_alloc(arena, sizeof *dataset->layouts);
+	*dataset->layouts = inference.layouts;
 	mapping = name_mapping_create(arena, inference.row.fields, inference.row.field_count);
 	mapping->overrides_ids = mapping->is_inferred = mapping->ignores_case = true;
 	dataset->table.name_mapping = mapping;
@@ -415,11 +417,32 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	{
 		const MappedName *stored = name_mapping_match(mapping, dataset->spec.fields[i].name, -1);
 
-		if (stored != NULL)
-			dataset->spec.fields[i].source_id = stored->field_id;
+		if (stored == NULL)
+			continue;
+		dataset->spec.fields[i].source_id = stored->field_id;
+
+		/* A file without this field has its directory instead. */
+		dataset->layouts->by_field[stored->field_id] = UINT64_MAX;
 	}
 	dataset_finish(dataset, inference.last_id);
 	return &dataset->table;
+}
+
+static uint64_t
+layouts_of(const FileLayouts *layouts, int32_t id)
+{
+	return id > 0 && id < layouts->id_count ? layouts->by_field[id] : 0;
+}
+
+const char *
+dataset_find_renamed(const Dataset *dataset, int32_t id, int32_t other_id)
+{
+	uint64_t	own = layouts_of(dataset->layouts, id);
+	uint64_t	other = layouts_of(dataset->layouts, other_id);
+
+	if (own == 0 || other == 0 || (own & other) != 0)
+		return NULL;
+	return dataset->layouts->locations[__builtin_ctzll(other)];
 }
 
 /* Returns a handle for a dataset that is never cached or planned, and so has no format. */

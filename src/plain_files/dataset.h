@@ -17,6 +17,7 @@ typedef struct Dataset
 	ScanTask   *tasks;			/* one for each file */
 	int64_t		estimated_rows;
 	bool		has_mixed_types;	/* see SchemaInference */
+	struct FileLayouts *layouts;	/* likewise; NULL unless it is Parquet */
 } Dataset;
 
 /*
@@ -39,6 +40,12 @@ extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const Table
 
 /* Likewise for one Parquet file, with its own types.  The result is in arena. */
 extern Dataset *dataset_of_file(LakeArena *arena, ObjectStore *store, MatchedFile file);
+
+/*
+ * If no sampled Parquet file has both of two top-level fields, one may be a new name of the other.
+ * Returns a file that has only the second in that case, and otherwise NULL.
+ */
+extern const char *dataset_find_renamed(const Dataset *dataset, int32_t id, int32_t other_id);
 
 /* Returns a dataset in arena whose schema has only the columns that directories supply. */
 extern Dataset *dataset_of_directories(LakeArena *arena, FileList list);

@@ -1,7 +1,10 @@
 /*
  * Deriving a table schema from the schemas of Parquet files.
  */
+#include <string.h>
+
 #include "base/bytes_map.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "data/column/stored_type.h"
 #include "plain_files/schema_inference.h"
@@ -175,6 +178,62 @@ merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source
 		merge_repeated(merge, type, source);
 }
 
+/* Returns the bit of a file's layout, or 0 if its fields have been noted already. */
+static uint64_t
+add_layout(const FileMerge *merge, const FileSchema *file)
+{
+	FileLayouts *layouts = &merge->inference->layouts;
+	uint64_t	hash = 0;
+
+	for (int i = 0; i < file->field_count; i++)
+		hash += hash_xxh64(file->fields[i]->name, strlen(file->fields[i]->name), 0);
+	for (int i = 0; i < layouts->count; i++)
+	{
+		if (layouts->hashes[i] == hash)
+			return 0;
+	}
+	if (layouts->count < MAX_FILE_LAYOUTS)
+	{
+		layouts->hashes[layouts->count] = hash;
+		layouts->locations[layouts->count++] = lake_strdup(merge->inference->arena,
+														   merge->location);
+	}
+	return UINT64_C(1) << (layouts->count - 1);
+}
+
+/* Notes which fields occur together, after a file has been merged. */
+static void
+note_layout(const FileMerge *merge, const FileSchema *file)
+{
+	SchemaInference *inference = merge->inference;
+	FileLayouts *layouts = &inference->layouts;
+	uint64_t	bit = add_layout(merge, file);
+	BytesMap	names;
+
+	if (bit == 0)
+		return;
+	layouts->by_field = lake_realloc(inference->arena, layouts->by_field,
+									 (size_t) layouts->id_count * sizeof(uint64_t),
+									 (size_t) (inference->last_id + 1) * sizeof(uint64_t));
+	while (layouts->id_count <= inference->last_id)
+		layouts->by_field[layouts->id_count++] = 0;
+	bytes_map_init(&names, merge->scratch);
+	for (int i = 0; i < file->field_count; i++)
+	{
+		LakeBytes	name = folded_name(merge, file->fields[i]->name);
+
+		if (bytes_map_find(&names, name) == NULL)
+			bytes_map_add(&names, name, &names);
+	}
+	for (int i = 0; i < inference->row.field_count; i++)
+	{
+		const LakeField *field = &inference->row.fields[i];
+
+		if (bytes_map_find(&names, folded_name(merge, field->name)) != NULL)
+			layouts->by_field[field->id] |= bit;
+	}
+}
+
 void
 inference_add_file(SchemaInference *inference, LakeArena *scratch, const FileSchema *file)
 {
@@ -186,4 +245,5 @@ inference_add_file(SchemaInference *inference, LakeArena *scratch, const FileSch
 		inference->row.field_count == before + file->field_count)
 		lake_throw(LAKE_ERROR_INVALID, "file \"%s\" has no column in common with other files",
 				   merge.location);
+	note_layout(&merge, file);
 }

@@ -194,14 +194,20 @@ check_top_level(const FileSchema *schema, const ParquetField *field, const LakeT
 
 /*
  * Checks every field that could belong to a requested column.  The sample may lack a second
- * spelling of its name, or a field that has the name of a partition directory.
+ * spelling of its name, a field that has the name of a partition directory, or a new name that
+ * replaces the column's.
  */
 static void
 check_requested(const FileSchema *schema, const LakeField *column, int position)
 {
+	bool		is_lost = position < 0 && name_mapping_find(schema->mapping, column->name) != NULL;
+
 	for (int i = 0; i < schema->field_count; i++)
 	{
-		if (name_compare(column->name, schema->fields[i]->name) != NAME_MISSING)
+		const char *name = schema->fields[i]->name;
+
+		if (name_compare(column->name, name) != NAME_MISSING ||
+			(is_lost && name_mapping_match_name(schema->mapping, name).kind == NAME_MISSING))
 			check_top_level(schema, schema->fields[i], i == position ? column->type : NULL);
 	}
 }

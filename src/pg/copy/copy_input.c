@@ -255,13 +255,10 @@ copy_input_next_file(CopyInput *input)
 		lake_arena_reset(input->arena);
 		if (input->dataset == NULL)
 		{
-			const char *utf16 = text_file_utf16(input->target->options);
-
 			file_window_advance(input->window, file->location);
-			input->stream = file_stream_open(input->arena, input->store, file->location, file->size,
-											 file_codec(input, file->location));
-			if (utf16 != NULL)
-				file_stream_convert(input->stream, utf16);
+			input->stream = text_file_decode(input->arena, input->store, file,
+											 file_codec(input, file->location),
+											 input->target->options);
 			file_stream_skip_lines(input->stream, input->skipped_lines);
 			input->position += file_stream_position(input->stream);
 		}

@@ -289,6 +289,36 @@ check_missing(const char *column, char *const *names, int count, const LakeSchem
 	}
 }
 
+/* Raises an error if some files have a field without a column in the place of a column's field. */
+static void
+check_replaced(const CopyParquet *rows, char *const *fields)
+{
+	const Dataset *dataset = rows->input->dataset;
+	const LakeSchema *schema = &dataset->schema;
+	int			count = list_length(rows->parser->attnumlist);
+	const int  *matches = match_fields(rows, schema);
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const char *location = NULL;
+		const char *column = NULL;
+		bool		is_used = false;
+
+		CHECK_FOR_INTERRUPTS();
+		for (int j = 0; j < count && !is_used; j++)
+		{
+			is_used = column_names_fit(rows->names[j], fields[i]);
+			if (location != NULL || matches[j] < 0)
+				continue;
+			column = rows->names[j];
+			location = dataset_find_renamed(dataset, schema->fields[matches[j]].id,
+											schema->fields[i].id);
+		}
+		if (!is_used && location != NULL)
+			column_names_report_renamed(column, fields[i], location);
+	}
+}
+
 CopyParquet *
 copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, bool is_exact)
 {
@@ -333,6 +363,7 @@ copy_parquet_create(CopyFromState parser, CopyInput *input, char *const *names, 
 
 	/* Binding each file reads its footer once more. */
 	*rows = (CopyParquet) {parser, input, names, is_exact, files_differ && !is_exact};
+	check_replaced(rows, fields);
 	if (!rows->binds_each_file)
 		bind_dataset(rows, input->dataset);
 	return rows;

@@ -31,6 +31,14 @@
 /* The assumed memory of an input function for each element of a value, such as an array or jsonb */
 #define ELEMENT_BYTES 128
 
+/* What convert_fields() needs for nearly all values of a column */
+typedef struct CopyField
+{
+	int			index;			/* of the attribute */
+	int32		typmod;
+	FastParser	parser;			/* NULL if each value needs convert_field() */
+} CopyField;
+
 /* copy_data_source_cb.  It has no argument, and a static variable would break when COPYs nest. */
 static int
 read_bytes(void *buffer, int min_bytes, int max_bytes)
@@ -126,16 +134,21 @@ prepare_columns(CopyReader *reader, List *keys)
 	int			count = list_length(parser->attnumlist);
 
 	reader->keys = palloc_array(char *, count);
+	reader->fields = palloc_array(CopyField, count);
 	for (int i = 0; i < count; i++)
 	{
-		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att,
-													list_nth_int(parser->attnumlist, i) - 1);
+		int			index = list_nth_int(parser->attnumlist, i) - 1;
+		Form_pg_attribute attribute = TupleDescAttr(parser->rel->rd_att, index);
+		FmgrInfo   *function = &parser->in_functions[index];
 
+		reader->fields[i] = (CopyField) {index, attribute->atttypmod};
+		if (!parser->opts.force_null_flags[index] &&
+			(!reader->is_inferred || attribute->atttypid == TEXTOID))
+			reader->fields[i].parser = fast_input_parser(function->fn_oid);
 		reader->keys[i] = i < list_length(keys) ?
 			strVal(list_nth(keys, i)) : NameStr(attribute->attname);
-		fast_input_install(&parser->in_functions[attribute->attnum - 1]);
-		apply_budget(&parser->in_functions[attribute->attnum - 1], attribute->atttypid,
-					 reader->format, reader->value_context);
+		fast_input_install(function);
+		apply_budget(function, attribute->atttypid, reader->format, reader->value_context);
 	}
 }
 
@@ -419,33 +432,54 @@ evaluate_defaults(CopyReader *reader, Datum *values, bool *nulls)
 												 &nulls[parser->defmap[i]]);
 }
 
-/* Does what NextCopyFrom() does with the fields of the current line. */
+/* Converts any value of the command's column i.  Returns false if ON_ERROR must handle it. */
+static bool
+convert_field(CopyReader *reader, int i, Datum *value, bool *is_null)
+{
+	CopyFromState parser = reader->parser;
+	int			index = reader->fields[i].index;
+	Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(parser->rel), index);
+	TextRows   *text = reader->text;
+
+	parser->cur_attname = NameStr(attribute->attname);
+	parser->cur_attval = text != NULL ? text->values[i] : parser->raw_fields[i];
+	if (text != NULL)
+		parser->cur_attval = text_rows_input(text, i);
+	parser->cur_attval = forced_input(&parser->opts, index, parser->cur_attval);
+	*is_null = parser->cur_attval == NULL;
+	if (reader->is_inferred)
+		inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
+	return compat_copy_input(parser, index, attribute->atttypmod, value);
+}
+
+/*
+ * Does what NextCopyFrom() does with the fields of the current line.  A fast parser accepts only
+ * values that have one reading, so their spelling needs no separate check.
+ */
 static void
 convert_fields(CopyReader *reader, Datum *values, bool *nulls)
 {
 	CopyFromState parser = reader->parser;
-	TupleDesc	desc = RelationGetDescr(parser->rel);
 	TextRows   *text = reader->text;
+	char	   *const *inputs = text != NULL ? text->values : parser->raw_fields;
+	PlainPoints points = text != NULL ? text_spelling_plain_points(&text->spelling) : POINTS_ALL;
+	int			count = list_length(parser->attnumlist);
 	bool		has_error = false;
 
-	for (int i = 0; i < list_length(parser->attnumlist); i++)
+	for (int i = 0; i < count; i++)
 	{
-		int			index = list_nth_int(parser->attnumlist, i) - 1;
-		Form_pg_attribute attribute = TupleDescAttr(desc, index);
+		const CopyField *field = &reader->fields[i];
+		int			index = field->index;
 
-		parser->cur_attname = NameStr(attribute->attname);
-		parser->cur_attval = text != NULL ? text->values[i] : parser->raw_fields[i];
-		if (text != NULL)
-			parser->cur_attval = text_rows_input(text, i);
-		parser->cur_attval = forced_input(&parser->opts, index, parser->cur_attval);
-		nulls[index] = parser->cur_attval == NULL;
-		if (reader->is_inferred)
-			inferred_type_check(parser->cur_attval, attribute->atttypid, attribute->atttypmod);
-		if (compat_copy_input(parser, index, attribute->atttypmod, &values[index]))
-			continue;
-		if (!compat_copy_recover(parser, index, attribute->atttypmod, !has_error))
-			return;
-		nulls[index] = has_error = true;
+		if (field->parser != NULL && inputs[i] != NULL &&
+			field->parser(inputs[i], field->typmod, points, &values[index]))
+			nulls[index] = false;
+		else if (!convert_field(reader, i, &values[index], &nulls[index]))
+		{
+			if (!compat_copy_recover(parser, index, field->typmod, !has_error))
+				return;
+			nulls[index] = has_error = true;
+		}
 	}
 	evaluate_defaults(reader, values, nulls);
 }
@@ -465,7 +499,10 @@ read_row(CopyReader *reader, Datum *values, bool *nulls)
 	else if (reader->text != NULL)
 	{
 		if (!text_rows_next(reader->text))
+		{
+			copy_survey_check_keys(reader);
 			return false;
+		}
 		convert_fields(reader, values, nulls);
 	}
 	else if (reader->uses_fast_line && fast_line_read(parser, list_length(parser->attnumlist)))

@@ -38,6 +38,11 @@ typedef struct CopyReader
 	TextRows   *text;			/* NULL unless its rules apply */
 	TextSpelling spelling;		/* of dates, if text is NULL */
 	struct CopyParquet *parquet;
+	struct CopyField *fields;	/* for each column of the command */
+
+	/* For copy_survey.c */
+	List	   *source;			/* NIL except in a worker */
+	struct KeySample *key_sample;
 } CopyReader;
 
 /*

@@ -9,6 +9,7 @@
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_survey.h"
 #include "pg/csv_json/csv_dialect.h"
+#include "pg/csv_json/key_sample.h"
 #include "pg/csv_json/text_survey.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -76,23 +77,6 @@ copy_survey(const CopyReader *reader)
 	return result;
 }
 
-/* A TextSpelling.survey.  All processes of a load search the same files, and so agree. */
-static List *
-survey_input(void *arg, SpelledKind kind)
-{
-	const CopyReader *reader = arg;
-	TextSurvey	survey = describe_input(reader, reader->input);
-
-	return text_survey_all(&survey, kind);
-}
-
-void
-copy_survey_enable(CopyReader *reader)
-{
-	reader->text->spelling.survey = survey_input;
-	reader->text->spelling.survey_arg = reader;
-}
-
 List *
 copy_survey_source(const CopyReader *reader)
 {
@@ -105,30 +89,63 @@ copy_survey_source(const CopyReader *reader)
 					  makeBoolean(target->has_compression), makeInteger(target->codec));
 }
 
-/* Like survey_input().  A worker lists the files only now, because few loads need them. */
-static List *
-survey_source(void *arg, SpelledKind kind)
+/* A worker lists the files only now, because few loads need them. */
+static TextSurvey
+describe_source(const CopyReader *reader)
 {
-	const CopyReader *reader = linitial(arg);
-	List	   *source = lsecond(arg);
+	List	   *source = reader->source;
 	CopyTarget	target = {
 		reader->format, intVal(lfourth(source)), boolVal(lthird(source)), strVal(linitial(source))
 	};
 	CopyInput	input = {.target = &target};
-	TextSurvey	survey;
 
 	input.store = copy_target_server(target.location, strVal(lsecond(source)), &target.server);
 	input.files = committed_files_list(lake_current_arena(), input.store, target.location,
 									   target.has_compression && target.codec != CODEC_NONE, NULL);
-	survey = describe_input(reader, &input);
+	return describe_input(reader, &input);
+}
+
+/* All processes of a load examine the same files, and so agree. */
+static TextSurvey
+describe_files(const CopyReader *reader)
+{
+	return reader->source != NIL ? describe_source(reader) : describe_input(reader, reader->input);
+}
+
+/* A TextSpelling.survey */
+static List *
+survey_files(void *reader, SpelledKind kind)
+{
+	TextSurvey	survey = describe_files(reader);
+
 	return text_survey_all(&survey, kind);
+}
+
+void
+copy_survey_enable(CopyReader *reader)
+{
+	reader->text->spelling.survey = survey_files;
+	reader->text->spelling.survey_arg = reader;
 }
 
 void
 copy_survey_enable_worker(CopyReader *reader, List *source)
 {
-	if (source == NIL)
+	reader->source = source;
+	if (source != NIL)
+		copy_survey_enable(reader);
+}
+
+void
+copy_survey_check_keys(CopyReader *reader)
+{
+	if (reader->text->spelling.survey == NULL || !key_sample_is_needed(reader->text))
 		return;
-	reader->text->spelling.survey = survey_source;
-	reader->text->spelling.survey_arg = list_make2(reader, source);
+	if (reader->key_sample == NULL)
+	{
+		TextSurvey	survey = describe_files(reader);
+
+		reader->key_sample = key_sample_take((LakeArena *) GetMemoryChunkContext(reader), &survey);
+	}
+	key_sample_check(reader->key_sample, reader->text, name_to_lake(reader->chunk.name));
 }

@@ -21,4 +21,7 @@ extern List *copy_survey_source(const CopyReader *reader);
 /* Like copy_survey_enable(), in a worker.  Borrows source. */
 extern void copy_survey_enable_worker(CopyReader *reader, List *source);
 
+/* At the end of a chunk, raises the error of key_sample_check(), if the survey is enabled. */
+extern void copy_survey_check_keys(CopyReader *reader);
+
 #endif							/* LAKE_COPY_SURVEY_H */

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/util/compat.h"
+#include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 
 /* Separates a repeated field's name from the number of its occurrence. */
@@ -360,4 +361,15 @@ column_names_report_unmatched(const char *column, const char *field)
 			errmsg("column \"%s\" is not in the data, while field \"%s\" has no column",
 				   column, field),
 			errhint("If they are the same, rename the column, or give a foreign table the column option column_name.  Otherwise omit the column from the column list, or add one for the field."));
+}
+
+void
+column_names_report_renamed(const char *column, const char *field, const char *location)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_UNDEFINED_COLUMN),
+			errmsg("column \"%s\" is not in file \"%s\", while field \"%s\" has no column",
+				   column, redact_paths(pstrdup(name_from_lake(location))), field),
+			errdetail("Other files have the column but not the field, so one may be a new name of the other."),
+			errhint("Add a column for the field. COPY can also load the two kinds of files separately."));
 }

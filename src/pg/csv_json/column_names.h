@@ -60,4 +60,8 @@ extern void column_names_report_ambiguous(const char *column, const char *first,
  */
 [[noreturn]] extern void column_names_report_unmatched(const char *column, const char *field);
 
+/* Likewise if only some files lack the column.  location, in UTF-8, is one that has the field. */
+[[noreturn]] extern void column_names_report_renamed(const char *column, const char *field,
+													 const char *location);
+
 #endif							/* LAKE_COLUMN_NAMES_H */

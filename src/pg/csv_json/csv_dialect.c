@@ -28,6 +28,8 @@
 /* How many lines below the first are tried as the header */
 #define MAX_CANDIDATES 8
 
+#define MIN_WORD_LETTERS 3
+
 typedef struct TrialColumn
 {
 	char	   *first;			/* its field in the first line, or "" */
@@ -63,7 +65,8 @@ typedef struct HeaderVotes
 	int			filled;			/* are not empty */
 	int			matches;		/* name a declared column */
 	int			names;			/* do not parse as their column's type */
-	int			values;			/* do */
+	int			codes;			/* those names that look like A7 */
+	int			values;			/* parse as their column's type */
 	int			years;			/* those values that could also name a column */
 	int			likely_values;	/* in text columns, which accept anything */
 } HeaderVotes;
@@ -213,6 +216,23 @@ is_year(const char *text)
 		(strncmp(text, "19", 2) == 0 || strncmp(text, "20", 2) == 0);
 }
 
+/* Has a field a digit but no word, as A7, 12b and <5 have? */
+static bool
+is_code(const char *text)
+{
+	int			letters = 0;
+	bool		has_lower_case = false;
+
+	for (const char *at = text; *at != '\0'; at++)
+	{
+		bool		is_lower_case = (*at >= 'a' && *at <= 'z') || IS_HIGHBIT_SET(*at);
+
+		has_lower_case |= is_lower_case;
+		letters += is_lower_case || (*at >= 'A' && *at <= 'Z');
+	}
+	return strpbrk(text, "0123456789") != NULL && (!has_lower_case || letters < MIN_WORD_LETTERS);
+}
+
 static HeaderVotes
 count_votes(const DialectTrial *trial)
 {
@@ -240,7 +260,10 @@ count_votes(const DialectTrial *trial)
 			votes.years += is_year(text);
 		}
 		else
+		{
 			votes.names++;
+			votes.codes += is_code(text);
+		}
 	}
 	return votes;
 }
@@ -295,7 +318,11 @@ static bool
 detect_header(const DialectTrial *trial)
 {
 	FirstLine	first = judge_first_line(trial);
+	HeaderVotes votes = count_votes(trial);
 
+	/* One code above numbers may be the odd value of a column of text. */
+	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.names == 1 && votes.codes == 1)
+		first = FIRST_IS_UNCLEAR;
 	if (first == FIRST_IS_UNCLEAR && !trial->has_failed &&
 		!(trial->is_ragged && options_find_local(trial->options, "null_padding") == NULL))
 		ereport(ERROR,

@@ -6,6 +6,23 @@
 
 #include "fmgr.h"
 
+/* Which numbers with a point mean in a file what they mean to the server */
+typedef enum PlainPoints
+{
+	POINTS_NONE,
+	POINTS_UNLESS_THOUSANDS,	/* those without three decimal places */
+	POINTS_ALL
+} PlainPoints;
+
+/*
+ * Sets *value as the type's input function would, and returns true, if text has the plainest
+ * spelling of a valid value.  Otherwise returns false.
+ */
+typedef bool (*FastParser) (const char *text, int32 typmod, PlainPoints points, Datum *value);
+
+/* Returns the parser that can replace an input function, or NULL. */
+extern FastParser fast_input_parser(Oid function);
+
 /* Makes a type's input function faster, if we know how.  Its results and errors stay the same. */
 extern void fast_input_install(FmgrInfo *function);
 

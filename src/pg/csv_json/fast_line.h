@@ -1,5 +1,5 @@
 /*
- * A shortcut for the lines of CSV that have no quotes.
+ * A shortcut for the lines of CSV that have no quotes, other than around whole fields.
  */
 #ifndef LAKE_FAST_LINE_H
 #define LAKE_FAST_LINE_H

@@ -10,6 +10,7 @@
 #include "utils/jsonfuncs.h"
 #include "utils/typcache.h"
 
+#include "base/bytes_map.h"
 #include "base/name_match.h"
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
@@ -166,6 +167,9 @@ json_member_text(const JsonMember *member)
 
 #define LIKENESSES 256
 
+/* A key that most records have is among the first ones of a file. */
+#define MAX_UNUSED_KEYS 1000
+
 typedef struct JsonColumn
 {
 	LakeBytes	name;
@@ -194,6 +198,12 @@ struct JsonFields
 	char	  **values;
 	bool		has_likeness[LIKENESSES];	/* for the wanted columns */
 	bool		has_lookalike;
+
+	/* See json_fields_begin_file(). */
+	MemoryContext file_context; /* NULL for the attributes of a column */
+	uint64		earlier_lines;
+	List	   *unused_keys;
+	BytesMap	unused_by_name;
 };
 
 typedef struct ArrayLiteral
@@ -473,6 +483,26 @@ check_lookalikes(JsonFields *fields)
 	}
 }
 
+static void
+count_unused_key(JsonFields *fields, LakeBytes key)
+{
+	UnusedKey  *unused = bytes_map_find(&fields->unused_by_name, key);
+
+	if (unused == NULL && list_length(fields->unused_keys) < MAX_UNUSED_KEYS)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(fields->file_context);
+
+		unused = palloc(sizeof *unused);
+		*unused = (UnusedKey) {copy_text(key)};
+		bytes_map_add(&fields->unused_by_name, (LakeBytes) {(const uint8 *) unused->name, key.len},
+					  unused);
+		fields->unused_keys = lappend(fields->unused_keys, unused);
+		MemoryContextSwitchTo(caller);
+	}
+	if (unused != NULL)
+		unused->count++;
+}
+
 /*
  * Stores a member in its column.  Keys usually come in the order of the
  * columns, so trying the next column first saves a hash lookup.
@@ -499,6 +529,8 @@ assign_member(void *arg, const JsonMember *member)
 				   pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1));
 		if (member->token != JSON_TOKEN_NULL)
 			note_lookalike(fields, key);
+		if (fields->file_context != NULL)
+			count_unused_key(fields, key);
 		return;
 	}
 	if (column->matched_line == fields->line && column->is_wanted &&
@@ -547,4 +579,32 @@ const char *
 json_fields_unused_key(const JsonFields *fields)
 {
 	return fields->unused_key;
+}
+
+void
+json_fields_begin_file(JsonFields *fields, MemoryContext context)
+{
+	fields->file_context = context;
+	fields->earlier_lines = fields->line;
+	fields->unused_keys = NIL;
+	bytes_map_init(&fields->unused_by_name, (LakeArena *) context);
+}
+
+bool
+json_fields_file_lacks(const JsonFields *fields, int index)
+{
+	return fields->columns[index].matched_line <= fields->earlier_lines;
+}
+
+List *
+json_fields_usual_unused_keys(const JsonFields *fields)
+{
+	List	   *keys = NIL;
+
+	foreach_ptr(UnusedKey, key, fields->unused_keys)
+	{
+		if (2 * key->count > fields->line - fields->earlier_lines)
+			keys = lappend(keys, key);
+	}
+	return keys;
 }

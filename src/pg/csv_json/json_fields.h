@@ -8,6 +8,7 @@
 #define LAKE_JSON_FIELDS_H
 
 #include "common/jsonapi.h"
+#include "nodes/pg_list.h"
 
 #include "runtime/runtime.h"
 
@@ -57,5 +58,21 @@ extern bool json_fields_was_supplied(const JsonFields *fields, int index);
 
 /* Returns the first key that had a value but no column, cut to the length of a name, or "". */
 extern const char *json_fields_unused_key(const JsonFields *fields);
+
+/* A key without a column, and the number of records that have it */
+typedef struct UnusedKey
+{
+	const char *name;
+	uint64		count;
+} UnusedKey;
+
+/* Starts a file, whose unused keys are kept in context until the next call. */
+extern void json_fields_begin_file(JsonFields *fields, MemoryContext context);
+
+/* Does no record of the current file have a column? */
+extern bool json_fields_file_lacks(const JsonFields *fields, int index);
+
+/* Returns the UnusedKeys that most records of the current file have, in a palloc'd list. */
+extern List *json_fields_usual_unused_keys(const JsonFields *fields);
 
 #endif							/* LAKE_JSON_FIELDS_H */

@@ -11,6 +11,11 @@
 #include "pg/csv_json/spelling_evidence.h"
 #include "pg/util/runtime_pg.h"
 
+#define DIGITS			"0123456789"
+
+/* A column whose fractions all have this many digits is taken for amounts. */
+#define AMOUNT_SCALE	2
+
 static Witness *
 make_witness(const EvidenceSource *source, const char *text)
 {
@@ -32,8 +37,10 @@ is_uninformative(const KindEvidence *evidence, const Spelling *known, SpelledKin
 		return fast_input_is_iso(text, DATEOID) || fast_input_is_iso(text, TIMESTAMPOID) ||
 			fast_input_is_iso(text, TIMESTAMPTZOID);
 	points = text_spelling_count_points(text);
-	return points == 0 ||
-		(points == 1 && (known->readings & ~evidence->refuted & READING_COMMA) == 0);
+	if (points != 1)
+		return points == 0;
+	return (known->readings & READING_COMMA) == 0 ||
+		((evidence->refuted & READING_COMMA) != 0 && evidence->is_conclusive);
 }
 
 /* Without a declaration, 192.168.100.200 is an address, (1) a label, and 1.2.10 a version. */
@@ -67,6 +74,31 @@ weigh(KindEvidence *evidence, const EvidenceSource *source, SpelledKind kind, co
 	}
 }
 
+/*
+ * Notes whether a number could be something else: 1,5 a list, or between semicolons, 1.5 a code.
+ * It cannot if it has a sign, groups or a padded fraction, or if its column has both separators.
+ */
+static void
+note_form(SpellingEvidence *evidence, const EvidenceSource *source, const char *text)
+{
+	KindEvidence *own = &evidence->kinds[SPELLED_NUMBER];
+	const char *mark = strpbrk(text, ".,");
+	size_t		scale;
+	bool		is_pair;
+
+	if (mark == NULL)
+		return;
+	text += strspn(text, " ");
+	scale = strspn(mark + 1, DIGITS);
+	is_pair = mark > text && mark == text + strspn(text, DIGITS) &&
+		mark[1 + scale + strspn(mark + 1 + scale, " ")] == '\0' && (mark[1] != '0' || scale == 1);
+	if (own->separator == '\0')
+		own->separator = *mark;
+	own->has_other_scale |= scale != AMOUNT_SCALE;
+	own->is_conclusive |= evidence->is_declared || !is_pair || *mark != own->separator ||
+		(*mark == '.' && source->spelling.prefers_point);
+}
+
 /* Notes a value with several readings.  Among integers, 1.000 is as likely a thousand as one. */
 static void
 note_ambiguous(SpellingEvidence *evidence, const EvidenceSource *source, SpelledKind kind,
@@ -74,6 +106,8 @@ note_ambiguous(SpellingEvidence *evidence, const EvidenceSource *source, Spelled
 {
 	KindEvidence *own = &evidence->kinds[kind];
 
+	if (kind == SPELLED_NUMBER && own->dependent == NULL)
+		own->dependent = make_witness(source, text);
 	if (kind == SPELLED_DATE || evidence->is_integer || !source->spelling.prefers_point ||
 		strchr(text, ',') != NULL)
 	{
@@ -92,7 +126,7 @@ note_ambiguous(SpellingEvidence *evidence, const EvidenceSource *source, Spelled
 static inline bool
 is_small_integer(const char *text)
 {
-	size_t		digits = strspn(text += *text == '-', "0123456789");
+	size_t		digits = strspn(text += *text == '-', DIGITS);
 
 	return digits > 0 && digits <= 3 && text[digits] == '\0';
 }
@@ -119,6 +153,8 @@ spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source, 
 			(evidence->is_declared || !is_code(known, kind, text, &value)))
 		{
 			weigh(own, source, kind, text, &value);
+			if (kind == SPELLED_NUMBER)
+				note_form(evidence, source, text);
 			if (value.is_ambiguous)
 				note_ambiguous(evidence, source, kind, text);
 			plain = pstrdup(value.plain);
@@ -149,8 +185,13 @@ spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence,
 			continue;
 		if ((total->refuted | own->refuted) == spelling_readings_of(kind))
 			total->contrary = first_witness(total->contrary, own->decisive, column);
-		else
+		else if (own->refuted != 0)
+		{
 			total->refuted |= own->refuted;
+			total->is_conclusive |= own->is_conclusive || !own->has_other_scale;
+		}
+		else
+			total->dependent = first_witness(total->dependent, own->dependent, column);
 		total->contrary = first_witness(total->contrary, own->contrary, column);
 		total->ambiguous = first_witness(total->ambiguous, own->ambiguous, column);
 		total->preferred = first_witness(total->preferred, own->preferred, column);
@@ -168,10 +209,24 @@ is_undecided(const SpellingEvidence *all, SpelledKind kind)
 		pg_popcount32(spelling_readings_of(kind) & ~all->kinds[kind].refuted) > 1;
 }
 
+/* Do only columns that could have lists or codes show the decimal mark? */
+static bool
+is_weak(const SpellingEvidence *all)
+{
+	return all->kinds[SPELLED_NUMBER].refuted != 0 && !all->kinds[SPELLED_NUMBER].is_conclusive;
+}
+
+/* Would the value of a number depend on such a column? */
+static bool
+is_doubtful(const SpellingEvidence *all)
+{
+	return is_weak(all) && all->kinds[SPELLED_NUMBER].dependent != NULL;
+}
+
 bool
 spelling_evidence_is_lacking(const SpellingEvidence *all)
 {
-	return is_undecided(all, SPELLED_NUMBER) || is_undecided(all, SPELLED_DATE);
+	return is_undecided(all, SPELLED_NUMBER) || is_undecided(all, SPELLED_DATE) || is_doubtful(all);
 }
 
 /* An error context callback */
@@ -213,6 +268,8 @@ spelling_evidence_check(const SpellingEvidence *all)
 		if (all->kinds[kind].ambiguous != NULL && is_undecided(all, kind))
 			report_witness(all->kinds[kind].ambiguous, kind, false);
 	}
+	if (is_doubtful(all))
+		report_witness(all->kinds[SPELLED_NUMBER].dependent, SPELLED_NUMBER, false);
 }
 
 List *
@@ -223,6 +280,9 @@ spelling_evidence_options(const SpellingEvidence *all, List *options)
 	{
 		bool		is_preferred = is_undecided(all, kind) && all->kinds[kind].ambiguous == NULL;
 
+		/* In a declared table, such evidence comes from fields that are not read. */
+		if (kind == SPELLED_NUMBER && all->is_declared && is_weak(all))
+			continue;
 		text_spelling_record(&options, kind,
 							 is_preferred ? READING_POINT : ~all->kinds[kind].refuted);
 	}

@@ -2,7 +2,8 @@
  * Learning from the values of files how they spell numbers and dates.
  *
  * A value with only one reading, such as 19,50 or 25.12.2024, refutes the others.  It counts only
- * if its whole column looks like numbers or dates, or is declared so.
+ * if its whole column looks like numbers or dates, or is declared so.  A column whose values could
+ * all be lists or codes, such as 1,5, decides only for itself.
  */
 #ifndef LAKE_SPELLING_EVIDENCE_H
 #define LAKE_SPELLING_EVIDENCE_H
@@ -32,6 +33,12 @@ typedef struct KindEvidence
 	Witness    *preferred;		/* the first such as 1.234 */
 	Witness    *padded;			/* the first such as 1.200 */
 	bool		has_small_integer;
+
+	/* For columns that could have lists or codes; see note_form() */
+	bool		is_conclusive;	/* are the values certainly numbers? */
+	bool		has_other_scale;	/* has any not two decimal places? */
+	char		separator;		/* the first point or comma, or 0 */
+	Witness    *dependent;		/* the first that needs another column */
 } KindEvidence;
 
 typedef struct SpellingEvidence

@@ -93,18 +93,31 @@ text_file_skipped_lines(List *options)
 }
 
 FileStream *
-text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source, List *options)
+text_file_decode(LakeArena *arena, ObjectStore *store, const MatchedFile *source, LakeCodec codec,
+				 List *options)
 {
-	const char *name = options_find_local(options, "compression");
+	FileStream *stream = file_stream_open(arena, store, source->location, source->size, codec);
 	const char *utf16 = text_file_utf16(options);
-	FileStream *stream = file_stream_open(arena, store, source->location, source->size,
-										  name == NULL ? file_stream_codec(source->location) :
-										  strcmp(name, "none") == 0 ? CODEC_NONE :
-										  codec_from_property("compression", name, false));
 
 	if (utf16 != NULL)
 		file_stream_convert(stream, utf16);
 	return stream;
+}
+
+static LakeCodec
+choose_codec(const MatchedFile *source, List *options)
+{
+	const char *name = options_find_local(options, "compression");
+
+	if (name == NULL)
+		return file_stream_codec(source->location);
+	return strcmp(name, "none") == 0 ? CODEC_NONE : codec_from_property("compression", name, false);
+}
+
+FileStream *
+text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source, List *options)
+{
+	return text_file_decode(arena, store, source, choose_codec(source, options), options);
 }
 
 int

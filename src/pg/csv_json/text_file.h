@@ -64,6 +64,10 @@ extern const char *text_file_utf16(List *options);
 extern FileStream *text_file_stream(LakeArena *arena, ObjectStore *store, const MatchedFile *source,
 									List *options);
 
+/* Likewise with a given codec, instead of the option compression. */
+extern FileStream *text_file_decode(LakeArena *arena, ObjectStore *store, const MatchedFile *source,
+									LakeCodec codec, List *options);
+
 /* Removes a UTF-8 byte order mark from the start of len bytes, and returns their new number. */
 extern int	text_file_strip_bom(char *buffer, int len);
 

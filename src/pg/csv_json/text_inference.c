@@ -170,9 +170,10 @@ add_label(TextSample *sample, ColumnSample *column, LabelKind kind, const char *
 static void
 add_fields(TextSample *sample, const TextFile *file, const int *columns, int width)
 {
-	bool		is_header = repeats_header(sample, file, columns, width);
-	bool		is_units = text_file_may_have_units(file);
+	LabelKind	kind = text_file_may_have_units(file) ? LABEL_UNITS : LABEL_TOTALS;
 
+	if (repeats_header(sample, file, columns, width))
+		kind = LABEL_HEADER;
 	if (columns == NULL)
 	{
 		bool		may_widen = sample->count == 0 || file->pads_lines;
@@ -186,7 +187,6 @@ add_fields(TextSample *sample, const TextFile *file, const int *columns, int wid
 	{
 		ColumnSample *column = &sample->columns[columns != NULL ? columns[i] : i];
 		const char *text = file->fields[i];
-		LabelKind	kind = is_header ? LABEL_HEADER : is_units ? LABEL_UNITS : LABEL_TOTALS;
 
 		if (text == NULL ||
 			((kind != LABEL_TOTALS || text_file_is_total(text)) &&
@@ -354,6 +354,16 @@ check_null_markers(const TextSample *sample, const TextLayout *layout)
 	}
 }
 
+static int
+hint_label(const Witness *label, LabelKind kind)
+{
+	if (kind == LABEL_TOTALS)
+		return text_file_hint_totals();
+	if (kind == LABEL_UNITS)
+		return text_file_hint_units(label->line);
+	return errhint("The line repeats the header. Remove it, or declare the columns as text.");
+}
+
 static void
 report_label(const Witness *label, LabelKind kind, const TextColumn *column)
 {
@@ -365,9 +375,7 @@ report_label(const Witness *label, LabelKind kind, const TextColumn *column)
 			errmsg("value \"%s\" of column \"%s\" could be a label or data",
 				   label->text, column->name),
 			errdetail("The other values of the column have type %s.", format_type_be(column->type)),
-			kind == LABEL_TOTALS ? text_file_hint_totals() :
-			kind == LABEL_UNITS ? text_file_hint_units(label->line) :
-			errhint("The line repeats the header. Remove it, or declare the columns as text."),
+			hint_label(label, kind),
 			errcontext("line %llu, column %s", (unsigned long long) label->line, column->name));
 }
 

@@ -136,6 +136,8 @@ text_rows_begin(TextRows *rows, const char *location)
 	MemoryContextReset(rows->file_context);
 	MemoryContextSwitchTo(rows->file_context);
 	read_directories(rows, location);
+	if (rows->json != NULL)
+		json_fields_begin_file(rows->json, rows->file_context);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -293,19 +295,26 @@ bool
 text_rows_next(TextRows *rows)
 {
 	TextFile   *file = rows->file;
+	char	  **values = rows->values;
+	char	  **fields;
 
 	if (file->is_json)
 		return next_record(rows);
 	if (!next_line(rows))
 		return false;
+	fields = file->fields;
 	for (int i = 0; i < rows->count; i++)
 	{
-		const RowColumn *column = &rows->columns[i];
 		int			position = rows->map.positions[i];
-		char	   *text = position < 0 ? column->fallback :
-			position < file->field_count ? file->fields[position] : NULL;
+		char	   *text = NULL;
 
-		rows->values[i] = column->is_empty_null && text != NULL && text[0] == '\0' ? NULL : text;
+		if (unlikely(position < 0))
+			text = rows->columns[i].fallback;
+		else if (position < file->field_count)
+			text = fields[position];
+		if (text != NULL && unlikely(text[0] == '\0') && rows->columns[i].is_empty_null)
+			text = NULL;
+		values[i] = text;
 	}
 	return true;
 }
@@ -332,7 +341,7 @@ text_rows_is_spelled(const TextRows *rows, int index)
 static inline bool
 is_plain(const TextRows *rows, const RowColumn *column, const char *text)
 {
-	const TextSpelling *spelling = &rows->spelling;
+	PlainPoints plain = text_spelling_plain_points(&rows->spelling);
 	int			points;
 
 	if (column->kind == SPELLED_DATE)
@@ -341,11 +350,11 @@ is_plain(const TextRows *rows, const RowColumn *column, const char *text)
 	points = text_spelling_count_points(text);
 	if (points != 1 || column->is_integer)
 		return points == 0;
-	if (spelling->assumes_point || (spelling->known.readings & READING_COMMA) == 0)
-		return true;
+	if (plain != POINTS_UNLESS_THOUSANDS)
+		return plain == POINTS_ALL;
 
 	/* A separator of thousands would have three digits after it. */
-	return (spelling->known.readings & READING_POINT) != 0 && strlen(strchr(text, '.') + 1) != 3;
+	return strlen(strchr(text, '.') + 1) != 3;
 }
 
 /* The type money expects the decimal mark of lc_monetary, and ignores a separator of thousands. */
@@ -394,6 +403,15 @@ text_rows_check_any_key(const TextRows *rows)
 	}
 	if (missing != NULL)
 		column_names_report_unmatched(missing, json_fields_unused_key(rows->json));
+}
+
+bool
+text_rows_file_lacks(const TextRows *rows, int index)
+{
+	const RowColumn *column = &rows->columns[index];
+
+	return rows->json != NULL && OidIsValid(column->type) && !column->has_directory &&
+		json_fields_file_lacks(rows->json, index);
 }
 
 void

@@ -86,6 +86,9 @@ extern char *text_rows_input(TextRows *rows, int index);
 /* Raises 42703 if the JSON records so far have keys, but none for a column. */
 extern void text_rows_check_any_key(const TextRows *rows);
 
+/* Is a requested column in neither the JSON records nor the path of the current file? */
+extern bool text_rows_file_lacks(const TextRows *rows, int index);
+
 /* Adds the JSON records that have been read to *usage. */
 extern void text_rows_add_usage(const TextRows *rows, KeyUsage *usage);
 

@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "mb/pg_wchar.h"
 
 #include "base/text.h"
@@ -14,6 +15,7 @@
 #include "pg/csv_json/date_input.h"
 #include "pg/csv_json/fast_input.h"
 #include "pg/csv_json/inferred_type.h"
+#include "pg/csv_json/key_sample.h"
 #include "pg/csv_json/text_rows.h"
 #include "pg/csv_json/text_scan.h"
 #include "pg/csv_json/text_survey.h"
@@ -61,6 +63,36 @@ typedef struct TextScan
 	ObjectStore *store;
 	int64		row_count;
 } TextScan;
+
+/* The start of the last statement that has skipped lines of only delimiters, or 0 */
+static TimestampTz reported_statement;
+static bool is_report_deferred;
+
+/* ---- reporting skipped lines ---- */
+
+void
+text_scan_report_unused_rows(void)
+{
+	if (reported_statement == GetCurrentStatementStartTimestamp())
+		return;
+	reported_statement = GetCurrentStatementStartTimestamp();
+	if (!is_report_deferred)
+		ereport(NOTICE,
+				errmsg("skipping lines that have only delimiters"),
+				errhint("To read such lines as rows of nulls, give the foreign table the option null ''."));
+}
+
+void
+text_scan_defer_report(void)
+{
+	is_report_deferred = true;
+}
+
+bool
+text_scan_has_report(void)
+{
+	return reported_statement != 0;
+}
 
 /* ---- columns ---- */
 
@@ -248,6 +280,29 @@ append_row(TextScan *scan, RowBuffer *rows)
 	row_buffer_end_row(rows);
 }
 
+/* Raises an error if the values of a column may be under another key in the finished file. */
+static void
+check_keys(const TextScan *scan)
+{
+	TextTable  *table = unconstify(TextTable *, scan->table);
+	const Dataset *dataset = &table->dataset;
+
+	text_rows_check_any_key(scan->text);
+	if (!key_sample_is_needed(scan->text))
+		return;
+	if (table->key_sample == NULL)
+	{
+		FileList	files = {dataset->task_count, palloc_array(MatchedFile, dataset->task_count)};
+
+		for (int i = 0; i < files.count; i++)
+			files.files[i] = (MatchedFile) {dataset->tasks[i].path, dataset->tasks[i].size};
+		table->key_sample = key_sample_take(dataset->table.arena,
+											&(TextSurvey) {scan->store, files, true,
+														   table->options});
+	}
+	key_sample_check(table->key_sample, scan->text, scan->merger->source.location);
+}
+
 /*
  * Reads the next lines.  Their bytes are limited as well as their number, so
  * that long lines do not exhaust the memory budget.
@@ -267,7 +322,7 @@ read_batch(TextScan *scan, RowBuffer *rows)
 	{
 		if (!text_rows_next(scan->text))
 		{
-			text_rows_check_any_key(scan->text);
+			check_keys(scan);
 			break;
 		}
 		append_row(scan, rows);
@@ -277,6 +332,8 @@ read_batch(TextScan *scan, RowBuffer *rows)
 	}
 	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
+	if (scan->file->unused_rows > 0)
+		text_scan_report_unused_rows();
 }
 
 static bool

@@ -35,6 +35,7 @@ typedef struct TextTable
 	List	   *options;		/* for text_file_open() */
 	int			column_count;
 	DeclaredColumn *columns;	/* for the first fields of the schema */
+	struct KeySample *key_sample;	/* NULL until a scan needs it */
 } TextTable;
 
 /*
@@ -42,5 +43,12 @@ typedef struct TextTable
  * tasks.  It is palloc'd.
  */
 extern const TaskMerger *text_scan_merger(const TextTable *table, const ScanTask *task);
+
+/* Tells the user that lines of only delimiters were skipped, at most once in a statement. */
+extern void text_scan_report_unused_rows(void);
+
+/* Makes a parallel worker leave that report to its leader, and tells whether there is one. */
+extern void text_scan_defer_report(void);
+extern bool text_scan_has_report(void);
 
 #endif							/* LAKE_TEXT_SCAN_H */

@@ -6,6 +6,7 @@
 
 #include "nodes/pg_list.h"
 
+#include "pg/csv_json/fast_input.h"
 #include "plain_files/spelling.h"
 
 #define SPELLING_OPTIONS "decimal_separator|thousands_separator|date_order"
@@ -46,6 +47,15 @@ text_spelling_count_points(const char *text)
 	for (text += *text == '-'; spelling_is_digit(*text) || *text == '.'; text++)
 		points += *text == '.';
 	return *text == '\0' ? points : -1;
+}
+
+/* Tells which numbers with a point need no rewriting. */
+static inline PlainPoints
+text_spelling_plain_points(const TextSpelling *spelling)
+{
+	if (spelling->assumes_point || (spelling->known.readings & READING_COMMA) == 0)
+		return POINTS_ALL;
+	return (spelling->known.readings & READING_POINT) != 0 ? POINTS_UNLESS_THOUSANDS : POINTS_NONE;
 }
 
 /* Does assumes_point decide this number? */

@@ -69,7 +69,7 @@ combine(SurveyState *state)
 		SpellingEvidence *field = &state->fields[i];
 
 		for (KindEvidence *own = field->kinds; own < field->kinds + SPELLED_KINDS; own++)
-			own->ambiguous = own->preferred = own->padded = NULL;
+			own->ambiguous = own->preferred = own->padded = own->dependent = NULL;
 		spelling_evidence_merge(&total, field, NULL);
 	}
 	return total;
@@ -160,6 +160,7 @@ run_survey(const TextSurvey *survey, bool reads_all)
 		survey, {text_spelling_of(survey->options), CurrentMemoryContext},
 		.columns = palloc0_array(SpellingEvidence, survey->count),
 		.fields = palloc0_array(SpellingEvidence, MaxHeapAttributeNumber),
+		.total.is_declared = true,
 
 		/* Between commas, a field such as "1,2" is more likely a list than a number. */
 		.uses_other_fields = !survey->is_json && delimiter != NULL && strcmp(delimiter, ",") != 0,

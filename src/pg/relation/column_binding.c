@@ -30,6 +30,7 @@
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/dataset.h"
 #include "table/history.h"
 #include "table/name_mapping.h"
 #include "types/field_match.h"
@@ -782,11 +783,12 @@ check_spellings(const LakeRelation *relation, const LakeColumn *column)
 	}
 }
 
-/* Files that spell user_id as userId would otherwise give the column nulls. */
+/* Files that call user_id userId or customer would otherwise give the column nulls. */
 static void
-check_renamed(const LakeRelation *relation, const LakeField *field)
+check_renamed(const LakeRelation *relation, const Dataset *dataset, const LakeField *field)
 {
 	const LakeColumn *similar = NULL;
+	const LakeColumn *replaced = NULL;
 
 	for (const LakeColumn *column = relation->columns;
 		 column < relation->columns + relation->column_count; column++)
@@ -798,6 +800,8 @@ check_renamed(const LakeRelation *relation, const LakeField *field)
 		if (column_names_look_alike(column->field->name, field->name) &&
 			!column_names_are_similar(column->field->name, field->name))
 			similar = column;
+		if (dataset_find_renamed(dataset, column->field->id, field->id) != NULL)
+			replaced = column;
 	}
 	if (similar != NULL)
 		ereport(ERROR,
@@ -805,6 +809,9 @@ check_renamed(const LakeRelation *relation, const LakeField *field)
 				errmsg("field \"%s\" has no column, but could be meant for column \"%s\"",
 					   name_from_lake(field->name), similar->name),
 				errhint("Add a column for the field to foreign table \"%s\".", relation->name));
+	if (replaced != NULL)
+		column_names_report_renamed(replaced->name, name_from_lake(field->name),
+									dataset_find_renamed(dataset, replaced->field->id, field->id));
 }
 
 void
@@ -834,7 +841,7 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 			check_spellings(relation, column);
 	}
 	for (int i = 0; scope != NULL && is_inferred(scope->table) && i < scope->read->field_count; i++)
-		check_renamed(relation, &scope->read->fields[i]);
+		check_renamed(relation, (const Dataset *) scope->table, &scope->read->fields[i]);
 	if (scope != NULL &&
 		(relation->branch == NULL || is_inferred(scope->table) || binding_lacks_fields(relation)))
 		extend_schema(relation);
