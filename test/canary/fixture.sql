@@ -223,6 +223,7 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   COPY (SELECT 9999 id, current_date at, 1 d, 0 v, 0 g) TO :'file' (SERVER lake);
   SELECT format($$COPY (SELECT 9998 id, current_date at, 1 d, 'ok' e, 'a' o, '[0,1)' r, ARRAY[1] a, '(1)' p)
     TO '%s/rows.%s' (SERVER lake)$$, :'warehouse', extension) FROM unnest('{csv,json,parquet}'::text[]) extension \gexec
+  SELECT format('COPY (SELECT) TO PROGRAM %L', format('cat >/dev/null; cd "%s" && iconv -t UTF-16 rows.csv >utf16.csv', :'warehouse')) \gexec
 \endif
 
 -- The supplier owns only types, a template and parents, which the author's tables use.

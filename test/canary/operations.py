@@ -145,7 +145,9 @@ READS_AND_WRITES = each("plain secured typed lake_table", [
     PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.{extension}'"
     for extension in ("csv", "json", "parquet")
 ] + [
-    PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/rows.csv' (DATE_ORDER dmy)"
+    PARALLEL + f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM 'file://{WAREHOUSE}/{file}' ({options})"
+    for file, options in (("rows.csv", "DATE_ORDER dmy, DECIMAL_SEPARATOR ',', THOUSANDS_SEPARATOR '.'"),
+                          ("utf16.csv", "ENCODING 'UTF16'"))
 ], f"COPY {{t}} (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", EVERYONE) + once([
     PARALLEL + f"CREATE TABLE n (d dom, e mood, p pair) USING iceberg WITH (load_from = '{WAREHOUSE}/rows.json')",
 ], f"COPY plain (id, at, d, e, o, r, a, p) FROM '{WAREHOUSE}/rows.csv' (FORMAT csv)", [SUPERUSER]) + each("lake_table", [

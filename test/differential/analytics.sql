@@ -138,3 +138,36 @@ BEGIN
 		target, url, file_format, directory_column, '64kB');
 	EXECUTE format('COPY %s (%s) FROM %L (FORMAT %s)', target, columns, url, file_format);
 END $$;
+
+-- Adds the rows of a file to a table, in one of the three ways to read it.  A heap table gets them
+-- from a query instead.
+CREATE PROCEDURE load_saved_file(target regclass, way text, contents bytea, options jsonb, query text)
+LANGUAGE plpgsql SET differential.directory FROM CURRENT AS $$
+DECLARE
+	path text = format('%s/hosted/copied/%s', current_setting('differential.directory'), gen_random_uuid());
+	columns text = string_agg(format('%I %s', attname, format_type(atttypid, atttypmod)), ', ' ORDER BY attnum)
+		FROM pg_attribute WHERE attrelid = target AND attnum > 0 AND NOT attisdropped;
+	list text = string_agg(format(CASE way WHEN 'load_from' THEN '%s = %L' ELSE '%s %L' END, key, value), ', ')
+		FROM jsonb_each_text(options);
+	object oid;
+	saved text = 'saved_' || left(md5(path), 8);
+BEGIN
+	IF current_database() = 'heap' THEN
+		EXECUTE format('INSERT INTO %s %s', target, query);
+		RETURN;
+	END IF;
+	-- This creates the directory.
+	EXECUTE format('COPY (SELECT 1) TO %L (FORMAT csv)', 'file://' || path);
+	object = lo_from_bytea(0, contents);
+	PERFORM lo_export(object, path), lo_unlink(object);
+	IF way = 'copy' THEN
+		EXECUTE format('COPY %s FROM %L (%s)', target, 'file://' || path, list);
+		RETURN;
+	ELSIF way = 'load_from' THEN
+		SET LOCAL lakefdw.default_server = hosted;
+		EXECUTE format('CREATE TABLE %s (%s) USING iceberg WITH (load_from = %L, %s)', saved, columns, path, list);
+	ELSE
+		EXECUTE format('CREATE FOREIGN TABLE %s (%s) SERVER hosted OPTIONS (location %L, %s)', saved, columns, path, list);
+	END IF;
+	EXECUTE format('INSERT INTO %s TABLE %s', target, saved);
+END $$;

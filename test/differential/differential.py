@@ -29,6 +29,7 @@ import merge_table
 import merges
 import permitted
 import plans
+import saved_files
 import smith
 import subqueries
 import transactions
@@ -51,6 +52,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
+           "files": (saved_files.script, 2),
            "documents": (documents.script, 1),
            "subqueries": (subqueries.script, 1),
            "analytics": (analytics.script, 1)}
@@ -109,6 +111,7 @@ REQUIRED = {
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
+    "files": {("compared", "CALL"): 24, ("compared", "DELETE"): 24},
     "documents": {
         ("queries", "succeeded"): 195, ("queries", "returned rows"): 140, ("queries", "vectorized"): 40,
         **{("document filters", name): 2 for name in (*documents.FORMS, "parent", "large")},
