@@ -92,6 +92,13 @@ SELECT options, result FROM generate_series(1, 60) i, (VALUES
 WHERE result LIKE 'DIFFERENT%';
 SET max_parallel_workers_per_gather = 0;
 
+-- The shortcut for lines with quoted fields
+SELECT options, line, result FROM unnest(ARRAY['format csv', $$format csv, escape '\', null 'x'$$]) options,
+    unnest(ARRAY['"1","a"', '1,"a,b"', '"1",', '1,""', '"1",x', '1,"x"', '1,"a""b"', '1,"a\"b"', '1,"a\\"', '1,"a"b',
+                 '1,a"b"', '"1"', '"1","a",', '"1","a","b"', '1,"', '"","12345678"', E'1,"a\nb"']) line,
+    compare(options, '(id, s)' || write_file(E'0,a\n' || line || E'\n2,b\n')::text) result
+WHERE result LIKE 'DIFFERENT%';
+
 -- The shortcuts of input functions
 CREATE FUNCTION check_values(type text, samples text[]) RETURNS SETOF text LANGUAGE plpgsql AS $$
 DECLARE sample text;
@@ -112,6 +119,8 @@ SELECT check_values(type, ARRAY(SELECT '1999-12-31' || t || z FROM
 FROM unnest('{timestamp,timestamptz,timestamptz(2)}'::text[]) type;
 SELECT check_values(type, '{0,-0,-0.00,1.,.5,-12.3,0.1,12.345,99.99,100,007.10,1e2,+1," 1",-,1.2.3,0.123456789012345,123456789012345678,9007199254740993,1234567890.1234567891}')
 FROM unnest('{float8,numeric(4\,2),numeric(18\,0),numeric(38\,10),numeric(20\,19)}'::text[]) type;
+SELECT check_values(type, '{0,-0,007,-,1-,+1,1.0,32767,32768,-32768,2147483647,2147483648,-2147483648,-999999999999999999,9223372036854775807,9223372036854775808}')
+FROM unnest('{int2,int4,int8}'::text[]) type;
 -- Random values, in one file for each type
 SELECT check_values(type, ARRAY[string_agg(noise('{"",-}', 1) || noise('{0,0,1,2,3,4,5,6,7,8,9,9}', 1 + i % whole) ||
     coalesce('.' || noise('{0,0,1,2,3,4,5,6,7,8,9,9}', i % 13), ''), E'\n')])

@@ -41,6 +41,7 @@ typedef struct FileImport
 	const WriteOptions *write;
 	const WrittenFile **files;
 	BytesMap	units;			/* from a field's id to its duration_unit in the first file */
+	DurationFields *durations;
 
 	/* the current file */
 	LakeArena  *scratch;
@@ -304,13 +305,21 @@ is_compatible(const ParquetField *source, const LakeType *type)
 	return stored_type_fits(&found, type);
 }
 
-/* A number column counts a duration's units, which the table does not record. */
+/* A number column counts a duration's units, which its type does not record. */
 static void
 check_unit(FileImport *import, const LakeField *field, const ParquetField *source)
 {
 	LakeBytes	key = {(const uint8_t *) &field->id, sizeof field->id};
 	const int32_t *unit = bytes_map_find(&import->units, key);
 
+	if (unit == NULL && source->duration_unit != 0)
+	{
+		DurationField found = {
+			field->id, source->duration_unit, lake_strdup(import->arena, import->location)
+		};
+
+		lake_array_append(import->durations, found);
+	}
 	if (unit == NULL)
 		bytes_map_add(&import->units, key,
 					  memcpy(lake_alloc(import->arena, sizeof *unit), &source->duration_unit,
@@ -561,9 +570,9 @@ describe_file(void *arg, LakeArena *scratch, int index, const FileSchema *schema
 
 const WrittenFile *const *
 file_import_describe(LakeArena *arena, ObjectStore *store, const WriteOptions *write,
-					 const NameMapping *mapping, FileList list)
+					 const NameMapping *mapping, FileList list, DurationFields *durations)
 {
-	FileImport	import = {.arena = arena, .write = write};
+	FileImport	import = {.arena = arena, .write = write, .durations = durations};
 
 	partition_spec_check_writable(write->spec);
 	for (int i = 0; i < list.count; i++)

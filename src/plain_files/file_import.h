@@ -5,19 +5,32 @@
 #define LAKE_FILE_IMPORT_H
 
 #include "io/file_pattern.h"
+#include "runtime/array.h"
 #include "table/format.h"
+
+/* A field of the table that counts the durations of files */
+typedef struct DurationField
+{
+	int32_t		id;
+	int32_t		unit;			/* in nanoseconds */
+	const char *location;		/* of the first such file */
+} DurationField;
+
+typedef LAKE_ARRAY(DurationField) DurationFields;
 
 /*
  * Returns one WrittenFile for each listed file, in arena, with the metrics and
  * the partition that its footer and location imply.  The result borrows
  * write->spec.  mapping is the name mapping that the table will have.
+ * Appends the fields that have durations to *durations.
  *
  * Throws INVALID, naming the file, unless it fits write->schema and provably
  * belongs to one partition.
  */
 extern const WrittenFile *const *file_import_describe(LakeArena *arena, ObjectStore *store,
 													  const WriteOptions *write,
-													  const NameMapping *mapping, FileList list);
+													  const NameMapping *mapping, FileList list,
+													  DurationFields *durations);
 
 /*
  * Returns the location of one of count files that is the same as another of them,

@@ -43,6 +43,9 @@
 /* The UUID of the table whose files this one was created with */
 #define PROPERTY_CLONE_OF "lakefdw.clone-of"
 
+/* For the id of a field, the unit in nanoseconds of the durations that lake.add_files() added */
+#define PROPERTY_DURATION_UNIT "lakefdw.duration-unit.%d"
+
 /*
  * The format of the key of a table property, for the id of a field that ADD COLUMN has filled.
  * The property is a JSON object with the "xid" in the summaries of the snapshots that did so and,

@@ -52,6 +52,9 @@ def check_units(db):
     db.run("CREATE TABLE added (id bigint, took bigint) USING iceberg")
     db.refuse(f"SELECT lake.add_files('added', '{url}')", "22023", "same unit")
     db.run(f"SELECT lake.add_files('added', '{url}s.parquet')")
+    db.refuse(f"SELECT lake.add_files('added', '{url}ms.parquet')", "22023", "same unit of time as in earlier files")
+    db.run(f"""DELETE FROM added; SELECT lake.unset_properties('added', '{{lakefdw.duration-unit.2}}');
+        SELECT lake.add_files('added', '{url}ms.parquet')""")
     for kind in "bigint", "numeric", "double precision":
         db.map("counts", f"id int, took {kind}", "units/s.parquet")
         db.expect("SELECT bool_and(c.took = extract(epoch FROM w.took)) FROM counts c JOIN wanted w USING (id)", True)

@@ -41,6 +41,7 @@ typedef struct AddedFiles
 	ChangeCondition condition;
 	ChangeSet	changes;
 	const LakeTable *table;		/* the version that the files were checked for */
+	DurationFields durations;
 	KeyValue	properties[2];	/* the name mapping, then the import log */
 } AddedFiles;
 
@@ -125,6 +126,76 @@ import_log_find(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	return NULL;
 }
 
+/* ---- the units of durations ---- */
+
+/*
+ * A bigint column counts the units of a file's durations.  A property records the unit, so that a
+ * later call cannot add counts of another one.
+ */
+
+static KeyValue
+unit_property(LakeArena *arena, const DurationField *field)
+{
+	return (KeyValue) {lake_printf(arena, PROPERTY_DURATION_UNIT, field->id),
+					   lake_printf(arena, "%d", field->unit)};
+}
+
+/* Returns a field for which a table records another unit, and sets *recorded; or returns NULL. */
+static const DurationField *
+find_other_unit(LakeArena *arena, const LakeTable *table, const AddedFiles *added,
+				KeyValue *recorded)
+{
+	int			count;
+	const KeyValue *pairs = table->format->properties->list(arena, table, &count);
+
+	for (size_t i = 0; i < added->durations.count; i++)
+	{
+		KeyValue	own = unit_property(arena, &added->durations.items[i]);
+
+		for (int j = 0; j < count; j++)
+		{
+			*recorded = pairs[j];
+			if (strcmp(recorded->key, own.key) == 0 && recorded->value != NULL &&
+				strcmp(recorded->value, own.value) != 0)
+				return &added->durations.items[i];
+		}
+	}
+	return NULL;
+}
+
+static void
+check_units(const AddedFiles *added)
+{
+	LakeArena  *arena = lake_current_arena();
+	KeyValue	recorded;
+	const DurationField *field = find_other_unit(arena, added->table, added, &recorded);
+
+	if (field != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("cannot add file \"%s\": column \"%s\" does not have the same unit of time as in earlier files",
+					   redact_paths(pstrdup(name_from_lake(field->location))),
+					   name_from_lake(lake_schema_path(arena, added->table->schema, field->id))),
+				errdetail("Its unit is %d ns, and theirs is %s ns.",
+						  field->unit, name_from_lake(recorded.value)),
+				errhint("Insert converted rows from a foreign table instead. If the table no longer has counts of the earlier unit, remove table property \"%s\" with lake.unset_properties().",
+						name_from_lake(recorded.key)));
+}
+
+/* Sets the properties of the commit, in arena. */
+static void
+set_properties(LakeArena *arena, const AddedFiles *added, CommitOptions *commit)
+{
+	int			count = lengthof(added->properties);
+	KeyValue   *pairs = lake_alloc_array(arena, count + added->durations.count, sizeof *pairs);
+
+	memcpy(pairs, added->properties, sizeof added->properties);
+	for (size_t i = 0; i < added->durations.count; i++)
+		pairs[count++] = unit_property(arena, &added->durations.items[i]);
+	commit->properties = pairs;
+	commit->property_count = count;
+}
+
 /* ---- adding files ---- */
 
 /* ChangeCondition callback: repeats the checks after a concurrent commit. */
@@ -135,12 +206,15 @@ find_conflict(const ChangeCondition *condition, LakeArena *arena, ObjectStore *s
 	const AddedFiles *added = (const AddedFiles *) condition;
 	const char *duplicate;
 	const char *key;
+	KeyValue	recorded;
 
 	if (head == added->table)
 		return NULL;
 	if (!lake_schema_equal(head->schema, added->table->schema) ||
 		strcmp(column_name_mapping(arena, head, head->schema), added->properties[0].value) != 0)
 		return "The table's schema or name mapping has changed.";
+	if (find_other_unit(arena, head, added, &recorded) != NULL)
+		return "A concurrent commit has added durations with another unit.";
 	duplicate = file_import_find_duplicate(arena, store, head, added->changes.added,
 										   added->changes.added_count);
 	if (duplicate == NULL)
@@ -276,7 +350,9 @@ describe_files(const PendingTable *pending, const LakeRelation *relation, FileLi
 	added->changes.base_snapshot_id = base == NULL ? -1 : base->id;
 	added->changes.base_sequence_number = base == NULL ? 0 : base->sequence_number;
 	added->changes.added_count = list.count;
-	added->changes.added = file_import_describe(arena, relation->store, write, mapping, list);
+	lake_array_init(&added->durations, arena);
+	added->changes.added = file_import_describe(arena, relation->store, write, mapping, list,
+												&added->durations);
 	import_log_property(arena, relation->store, &added->changes, &added->properties[1]);
 	return added;
 }
@@ -345,12 +421,12 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 	confine_widen(relation, NULL, find_files, &import);
 	added = describe_files(pending, relation, import.files, context);
 	check_duplicates(added, pending->relation->store);
+	check_units(added);
 
 	MemoryContextSetParent(context, pending->context);
 	commit = pending_commit_options(pending, NULL);
 	commit->changes = &added->changes;
-	commit->property_count = 2;
-	commit->properties = added->properties;
+	set_properties(lake_arena_of(context), added, commit);
 	(void) pending_end_log(pending, relation, commit, NULL);
 	branch_check(relation, "main", ENTRY_NEW_FILES, -1);
 	return change_result(fcinfo,
