@@ -10,11 +10,11 @@
 #include "utils/jsonfuncs.h"
 #include "utils/typcache.h"
 
-#include "base/bytes_map.h"
 #include "base/name_match.h"
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/json_fields.h"
+#include "pg/csv_json/unused_keys.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
 #include "pg/util/runtime_pg.h"
@@ -167,9 +167,6 @@ json_member_text(const JsonMember *member)
 
 #define LIKENESSES 256
 
-/* A key that most records have is among the first ones of a file. */
-#define MAX_UNUSED_KEYS 1000
-
 typedef struct JsonColumn
 {
 	LakeBytes	name;
@@ -198,12 +195,8 @@ struct JsonFields
 	char	  **values;
 	bool		has_likeness[LIKENESSES];	/* for the wanted columns */
 	bool		has_lookalike;
-
-	/* See json_fields_begin_file(). */
-	MemoryContext file_context; /* NULL for the attributes of a column */
-	uint64		earlier_lines;
-	List	   *unused_keys;
-	BytesMap	unused_by_name;
+	uint64		earlier_lines;	/* before the current file */
+	UnusedKeys *unused_keys;	/* NULL for the attributes of a column */
 };
 
 typedef struct ArrayLiteral
@@ -483,26 +476,6 @@ check_lookalikes(JsonFields *fields)
 	}
 }
 
-static void
-count_unused_key(JsonFields *fields, LakeBytes key)
-{
-	UnusedKey  *unused = bytes_map_find(&fields->unused_by_name, key);
-
-	if (unused == NULL && list_length(fields->unused_keys) < MAX_UNUSED_KEYS)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(fields->file_context);
-
-		unused = palloc(sizeof *unused);
-		*unused = (UnusedKey) {copy_text(key)};
-		bytes_map_add(&fields->unused_by_name, (LakeBytes) {(const uint8 *) unused->name, key.len},
-					  unused);
-		fields->unused_keys = lappend(fields->unused_keys, unused);
-		MemoryContextSwitchTo(caller);
-	}
-	if (unused != NULL)
-		unused->count++;
-}
-
 /*
  * Stores a member in its column.  Keys usually come in the order of the
  * columns, so trying the next column first saves a hash lookup.
@@ -529,8 +502,8 @@ assign_member(void *arg, const JsonMember *member)
 				   pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1));
 		if (member->token != JSON_TOKEN_NULL)
 			note_lookalike(fields, key);
-		if (fields->file_context != NULL)
-			count_unused_key(fields, key);
+		if (fields->unused_keys != NULL)
+			unused_keys_add(fields->unused_keys, key);
 		return;
 	}
 	if (column->matched_line == fields->line && column->is_wanted &&
@@ -582,12 +555,10 @@ json_fields_unused_key(const JsonFields *fields)
 }
 
 void
-json_fields_begin_file(JsonFields *fields, MemoryContext context)
+json_fields_begin_file(JsonFields *fields)
 {
-	fields->file_context = context;
 	fields->earlier_lines = fields->line;
-	fields->unused_keys = NIL;
-	bytes_map_init(&fields->unused_by_name, (LakeArena *) context);
+	fields->unused_keys = unused_keys_create();
 }
 
 bool
@@ -599,12 +570,5 @@ json_fields_file_lacks(const JsonFields *fields, int index)
 List *
 json_fields_usual_unused_keys(const JsonFields *fields)
 {
-	List	   *keys = NIL;
-
-	foreach_ptr(UnusedKey, key, fields->unused_keys)
-	{
-		if (2 * key->count > fields->line - fields->earlier_lines)
-			keys = lappend(keys, key);
-	}
-	return keys;
+	return unused_keys_usual(fields->unused_keys, fields->line - fields->earlier_lines);
 }

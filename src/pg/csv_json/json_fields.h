@@ -59,20 +59,13 @@ extern bool json_fields_was_supplied(const JsonFields *fields, int index);
 /* Returns the first key that had a value but no column, cut to the length of a name, or "". */
 extern const char *json_fields_unused_key(const JsonFields *fields);
 
-/* A key without a column, and the number of records that have it */
-typedef struct UnusedKey
-{
-	const char *name;
-	uint64		count;
-} UnusedKey;
-
-/* Starts a file, whose unused keys are kept in context until the next call. */
-extern void json_fields_begin_file(JsonFields *fields, MemoryContext context);
+/* Starts a file, whose unused keys are kept in the current memory context until the next call. */
+extern void json_fields_begin_file(JsonFields *fields);
 
 /* Does no record of the current file have a column? */
 extern bool json_fields_file_lacks(const JsonFields *fields, int index);
 
-/* Returns the UnusedKeys that most records of the current file have, in a palloc'd list. */
+/* Returns the keys without a column that most records of the current file have, as C strings. */
 extern List *json_fields_usual_unused_keys(const JsonFields *fields);
 
 #endif							/* LAKE_JSON_FIELDS_H */

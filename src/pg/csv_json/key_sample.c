@@ -164,12 +164,12 @@ key_sample_check(const KeySample *sample, const TextRows *rows, const char *loca
 		if (!text_rows_file_lacks(rows, i) ||
 			!(column = find_column(sample, rows->keys[i])).is_usual)
 			continue;
-		foreach_ptr(UnusedKey, unused, unused_keys)
+		foreach_ptr(char, unused, unused_keys)
 		{
-			const SampledKey *key = bytes_map_find(&sample->by_name, text_as_bytes(unused->name));
+			const SampledKey *key = bytes_map_find(&sample->by_name, text_as_bytes(unused));
 
 			if (key == NULL || (key->files & column.files) == 0)
-				column_names_report_renamed(column.name, unused->name, location);
+				column_names_report_renamed(column.name, unused, location);
 		}
 	}
 }

@@ -280,7 +280,7 @@ spelling_evidence_options(const SpellingEvidence *all, List *options)
 	{
 		bool		is_preferred = is_undecided(all, kind) && all->kinds[kind].ambiguous == NULL;
 
-		/* In a declared table, such evidence comes from fields that are not read. */
+		/* With declared columns, it comes from fields that are not read. */
 		if (kind == SPELLED_NUMBER && all->is_declared && is_weak(all))
 			continue;
 		text_spelling_record(&options, kind,

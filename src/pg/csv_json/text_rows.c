@@ -137,7 +137,7 @@ text_rows_begin(TextRows *rows, const char *location)
 	MemoryContextSwitchTo(rows->file_context);
 	read_directories(rows, location);
 	if (rows->json != NULL)
-		json_fields_begin_file(rows->json, rows->file_context);
+		json_fields_begin_file(rows->json);
 	MemoryContextSwitchTo(caller);
 }
 
