@@ -16,7 +16,8 @@ typedef struct DurationField
 	const char *location;		/* of the first such file */
 } DurationField;
 
-typedef LAKE_ARRAY(DurationField) DurationFields;
+typedef LAKE_ARRAY(DurationField)
+DurationFields;
 
 /*
  * Returns one WrittenFile for each listed file, in arena, with the metrics and
