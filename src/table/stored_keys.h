@@ -43,6 +43,9 @@
 /* The UUID of the table whose files this one was created with */
 #define PROPERTY_CLONE_OF "lakefdw.clone-of"
 
+/* For the id of a field, the unit in nanoseconds of the durations that lake.add_files() added */
+#define PROPERTY_DURATION_UNIT "lakefdw.duration-unit.%d"
+
 /* The unmerged commits that expired snapshots of main have cherry-picked; see expired_picks.c */
 #define PROPERTY_EXPIRED_PICKS "lakefdw.expired-picks"
 

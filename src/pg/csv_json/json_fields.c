@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/json_fields.h"
+#include "pg/csv_json/unused_keys.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
 #include "pg/util/runtime_pg.h"
@@ -194,6 +195,8 @@ struct JsonFields
 	char	  **values;
 	bool		has_likeness[LIKENESSES];	/* for the wanted columns */
 	bool		has_lookalike;
+	uint64		earlier_lines;	/* before the current file */
+	UnusedKeys *unused_keys;	/* NULL for the attributes of a column */
 };
 
 typedef struct ArrayLiteral
@@ -499,6 +502,8 @@ assign_member(void *arg, const JsonMember *member)
 				   pg_mbcliplen((const char *) key.data, key.len, NAMEDATALEN - 1));
 		if (member->token != JSON_TOKEN_NULL)
 			note_lookalike(fields, key);
+		if (fields->unused_keys != NULL)
+			unused_keys_add(fields->unused_keys, key);
 		return;
 	}
 	if (column->matched_line == fields->line && column->is_wanted &&
@@ -547,4 +552,23 @@ const char *
 json_fields_unused_key(const JsonFields *fields)
 {
 	return fields->unused_key;
+}
+
+void
+json_fields_begin_file(JsonFields *fields)
+{
+	fields->earlier_lines = fields->line;
+	fields->unused_keys = unused_keys_create();
+}
+
+bool
+json_fields_file_lacks(const JsonFields *fields, int index)
+{
+	return fields->columns[index].matched_line <= fields->earlier_lines;
+}
+
+List *
+json_fields_usual_unused_keys(const JsonFields *fields)
+{
+	return unused_keys_usual(fields->unused_keys, fields->line - fields->earlier_lines);
 }
