@@ -185,6 +185,13 @@ COMMENT ON FUNCTION lake.lakefdw_refuse_default(anyelement, text, text) IS
   'internal: raises an error in place of a default that could not be imported';
 GRANT EXECUTE ON FUNCTION lake.lakefdw_refuse_default(anyelement, text, text) TO PUBLIC;
 
+CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" name,
+    boundary timestamptz, transparent boolean) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_attach_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.attach_mirror(regclass, regclass, name, timestamptz, boolean) IS
+  'makes a lake table the tiered mirror of a table, and says whether that is transparent';
+
 -- These two triggers get the tag IMPORT FOREIGN SCHEMA.
 DROP EVENT TRIGGER lakefdw_collect_commands;
 CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start

@@ -1684,6 +1684,13 @@ CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" na
 COMMENT ON FUNCTION lake.attach_mirror(regclass, regclass, name, timestamptz) IS
   'makes a lake table the tiered mirror of a table, and keeps its rows below a boundary';
 
+CREATE FUNCTION lake.attach_mirror(source regclass, mirror regclass, "column" name,
+    boundary timestamptz, transparent boolean) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_attach_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.attach_mirror(regclass, regclass, name, timestamptz, boolean) IS
+  'makes a lake table the tiered mirror of a table, and says whether that is transparent';
+
 CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
 COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS

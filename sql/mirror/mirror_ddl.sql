@@ -268,7 +268,7 @@ BEGIN;
 DROP OWNED BY regress_mirror_ddl CASCADE;
 SELECT pending('q');
 ROLLBACK;
-SELECT lake.set_tiering('q', 'day');
+SELECT lake.set_tiering('q', 'day', transparent => false);
 DROP OWNED BY regress_mirror_ddl CASCADE;
 DELETE FROM q2;
 DROP TABLE q2;
@@ -556,7 +556,7 @@ INSERT INTO z SELECT g, CASE WHEN g <= 6 THEN date '2001-01-01' ELSE date '2999-
 CREATE TABLE twin (LIKE z INCLUDING ALL);
 INSERT INTO twin TABLE z;
 SELECT lake.mirror('z', 'mirror_ddl');
-SELECT lake.set_tiering('z', 'at', keep_local => '1 day');
+SELECT lake.set_tiering('z', 'at', keep_local => '1 day', transparent => false);
 CALL lake.refresh_mirrors('z');
 SELECT lake.set_tiering('z', 'at', reset => '{keep_local}');
 CREATE FUNCTION tiered(VARIADIC commands text[] = '{}') RETURNS text LANGUAGE plpgsql AS $$

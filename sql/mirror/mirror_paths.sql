@@ -203,7 +203,7 @@ TRUNCATE visits_1;
 SELECT try('SELECT sum(shop) FROM visits');
 CALL lake.refresh_mirrors();
 SELECT try('SELECT sum(shop) FROM visits');
-SELECT FROM lake.set_tiering('visits', 'day', '1000 years');
+SELECT FROM lake.set_tiering('visits', 'day', '1000 years', transparent => false);
 SELECT try('SELECT sum(shop) FROM visits');
 SELECT plan('EXECUTE q (''new'')') ~ 'Mirror Queue';
 SELECT lake.drop_mirror('sales'), lake.drop_mirror('visits');

@@ -207,7 +207,7 @@ CREATE TABLE audit_0 PARTITION OF audit FOR VALUES WITH (MODULUS 1, REMAINDER 0)
 GRANT SELECT, INSERT ON audit TO regress_mirror_reader;
 SELECT lake.mirror('audit', 'mirror_privileges');
 INSERT INTO audit VALUES (1, '2000-01-01', 'boss');
-SELECT lake.set_tiering('audit', 'at', '1 year');
+SELECT lake.set_tiering('audit', 'at', '1 year', transparent => false);
 CALL lake.refresh_mirrors('audit');
 SET ROLE regress_mirror_reader;
 INSERT INTO audit VALUES (2, '2999-01-01', current_user);
@@ -445,7 +445,7 @@ CREATE TABLE lent_2000 PARTITION OF lent FOR VALUES FROM ('2000-01-01') TO ('200
 CREATE TABLE lent_2001 PARTITION OF lent FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
 CREATE TABLE lent_rest PARTITION OF lent DEFAULT;
 INSERT INTO lent VALUES (1, '2000-01-01');
-SELECT FROM lake.mirror('lent', 'mirror_privileges'), lake.set_tiering('lent', 'at');
+SELECT FROM lake.mirror('lent', 'mirror_privileges'), lake.set_tiering('lent', 'at', transparent => false);
 DROP TABLE lent_2000;
 ALTER TABLE lent ADD note text;
 CREATE FUNCTION truncate_lent() RETURNS void SECURITY DEFINER LANGUAGE sql AS 'TRUNCATE mirror_privileges.lent';
@@ -508,7 +508,7 @@ CREATE FUNCTION fold(text) RETURNS text IMMUTABLE RETURN lower($1);
 CREATE TABLE folded (name text, at date PRIMARY KEY);
 CREATE UNIQUE INDEX folded_name ON folded (fold(name));
 INSERT INTO folded VALUES ('a', '2000-01-01');
-SELECT FROM lake.mirror('folded', 'mirror_privileges'), lake.set_tiering('folded', 'at', '1 year');
+SELECT FROM lake.mirror('folded', 'mirror_privileges'), lake.set_tiering('folded', 'at', '1 year', transparent => false);
 CALL lake.refresh_mirrors('folded');
 CREATE FUNCTION as_superuser(command text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql AS 'BEGIN EXECUTE command; END';
 -- This empties the index's cache entry.

@@ -68,7 +68,7 @@ TABLE mirrors;
 SELECT lake_private.lakefdw_unpack('\x00'::bytea, true);
 \set VERBOSITY default
 
-SELECT lake.set_tiering('keyed', 'at', '1 year'), lake.set_tiering('keyless', 'at', '1 year');
+SELECT lake.set_tiering('keyed', 'at', '1 year', transparent => false), lake.set_tiering('keyless', 'at', '1 year', transparent => false);
 CALL lake.refresh_mirrors('keyed');
 CALL lake.refresh_mirrors('keyless');
 TABLE mirrors;

@@ -50,7 +50,7 @@ CALL start('orders');
 CALL lake.refresh_mirrors('orders');
 UPDATE orders SET at = at - interval '1 hour' WHERE id IN (5, 150);
 DELETE FROM orders WHERE id IN (6, 151);
-SELECT lake.set_tiering('orders', 'at', keep_local => '90 days');
+SELECT lake.set_tiering('orders', 'at', keep_local => '90 days', transparent => false);
 SELECT * FROM compare('orders');
 CREATE RULE keep AS ON DELETE TO orders DO INSTEAD NOTHING;
 ALTER TABLE orders ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
@@ -62,7 +62,7 @@ SELECT queued_rows, tiering_boundary BETWEEN ago(91) AND ago(90) FROM lake.mirro
 
 -- An idle mirror commits nothing.
 SELECT count(*) AS snapshots FROM lake.snapshots('orders_lake') \gset
-SELECT lake.set_tiering('orders', 'at', '90 days', '10 years');
+SELECT lake.set_tiering('orders', 'at', '90 days', '10 years', transparent => false);
 CALL lake.refresh_mirrors('orders');
 SELECT count(*) - :snapshots FROM lake.snapshots('orders_lake');
 
@@ -146,7 +146,7 @@ SELECT * FROM compare('orders');
 CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
 
-SELECT lake.set_tiering('orders', 'at', '90 days', '180 days');
+SELECT lake.set_tiering('orders', 'at', '90 days', '180 days', transparent => false);
 DELETE FROM orders_twin WHERE at < ago(180);
 CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
@@ -167,14 +167,14 @@ CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
 
 -- Bad arguments
-SELECT lake.set_tiering('customers', 'id', '1 day');
-SELECT lake.set_tiering('orders', 'missing', '1 day');
-SELECT lake.set_tiering('orders', 'note', '1 day');
+SELECT lake.set_tiering('customers', 'id', '1 day', transparent => false);
+SELECT lake.set_tiering('orders', 'missing', '1 day', transparent => false);
+SELECT lake.set_tiering('orders', 'note', '1 day', transparent => false);
 SELECT lake.set_tiering('orders', NULL);
-SELECT lake.set_tiering('orders', 'at', '-1 day');
-SELECT lake.set_tiering('orders', 'at', '2 days', '1 day');
-SELECT lake.set_tiering('orders', 'at', '90', '365');
-SELECT lake.set_tiering('orders', 'at', keep_lake => '84m');
+SELECT lake.set_tiering('orders', 'at', '-1 day', transparent => false);
+SELECT lake.set_tiering('orders', 'at', '2 days', '1 day', transparent => false);
+SELECT lake.set_tiering('orders', 'at', '90', '365', transparent => false);
+SELECT lake.set_tiering('orders', 'at', keep_lake => '84m', transparent => false);
 \set VERBOSITY terse
 ALTER FOREIGN TABLE orders_lake OPTIONS (ADD keep_lake '7 years ago');
 \set VERBOSITY default
@@ -194,7 +194,7 @@ BEGIN
     END LOOP;
     EXECUTE format('INSERT INTO %s SELECT g, current_date - g FROM generate_series(1, 200) g', name);
     CALL start(name);
-    PERFORM lake.set_tiering(name, 'at', '70 days');
+    PERFORM lake.set_tiering(name, 'at', '70 days', transparent => false);
 END $$;
 CALL partitioned('events', ', PRIMARY KEY (id, at)');
 CALL partitioned('clicks', '');
@@ -267,7 +267,7 @@ SELECT format((ARRAY[
     $$DELETE FROM %1$s WHERE customer = %3$s; DELETE FROM %1$s_lake WHERE customer = %3$s;
       DELETE FROM %1$s_twin WHERE customer = %3$s$$,
     $$DELETE FROM %1$s_twin WHERE n IN (SELECT n FROM %1$s); TRUNCATE %1$s$$,
-    $$DO 'BEGIN PERFORM lake.set_tiering(''%1$s'', ''at'', nullif(n, 1) * interval ''%4$s days'',
+    $$DO 'BEGIN PERFORM lake.set_tiering(''%1$s'', ''at'', nullif(n, 1) * interval ''%4$s days'', transparent => false,
       reset => CASE n WHEN 1 THEN ARRAY[''keep_local''] END) FROM (SELECT %3$s) r (n); END'$$,
     $$CALL lake.refresh_mirrors('%1$s')$$,
     $$CALL lake.refresh_mirrors('%1$s')$$])[CASE WHEN step = 1 THEN 8 ELSE 1 + floor(random() * 10) END],

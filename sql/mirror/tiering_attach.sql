@@ -22,7 +22,7 @@ CREATE TABLE log (at date, note text) PARTITION BY RANGE (at);
 CREATE TABLE log_2020 PARTITION OF log FOR VALUES FROM ('2020-01-01') TO ('2021-01-01');
 CREATE TABLE log_rest PARTITION OF log DEFAULT;
 INSERT INTO log VALUES ('2020-01-01', 'cold'), ('2999-01-01', 'hot');
-SELECT FROM lake.mirror('log') m, lake.set_tiering(m, 'at');
+SELECT FROM lake.mirror('log') m, lake.set_tiering(m, 'at', transparent => false);
 :as_dump
 INSERT INTO log_lake VALUES ('2020-01-01', 'not a restore');
 DROP TABLE tiering_attach.log_2020;
@@ -34,7 +34,7 @@ TABLE log_lake ORDER BY at;
 CREATE TABLE t (id int PRIMARY KEY, at date, note text);
 INSERT INTO t VALUES (1, '2020-01-01', 'cold'), (2, '2020-02-01', 'cold'), (3, '2999-01-01', 'hot'),
     (4, '2999-01-02', 'hot');
-SELECT FROM lake.mirror('t') m, lake.set_tiering(m, 'at', '1 year');
+SELECT FROM lake.mirror('t') m, lake.set_tiering(m, 'at', '1 year', transparent => false);
 CALL lake.refresh_mirrors('t');
 PREPARE everything AS TABLE t_lake ORDER BY id;
 EXECUTE everything;
@@ -117,10 +117,10 @@ TABLE t_lake ORDER BY id;
 -- Without a key, old rows are accepted only if no cold row has their time.
 CREATE TABLE archive USING iceberg AS TABLE log_lake;
 CREATE TABLE recent AS TABLE log_lake;
-SELECT lake.attach_mirror('recent', 'archive', 'at', '2021-01-01');
+SELECT lake.attach_mirror('recent', 'archive', 'at', '2021-01-01', transparent => false);
 UPDATE recent SET at = '2020-01-02', note = 'late' WHERE note = 'cold';
-SELECT lake.attach_mirror('recent', 'archive', 'at', '2020-01-01');
-SELECT lake.attach_mirror('recent', 'archive', 'at', '2021-01-01');
+SELECT lake.attach_mirror('recent', 'archive', 'at', '2020-01-01', transparent => false);
+SELECT lake.attach_mirror('recent', 'archive', 'at', '2021-01-01', transparent => false);
 CALL lake.refresh_mirrors('recent');
 SELECT * FROM lake.at(NULL::archive, ref => 'main') ORDER BY at;
 TABLE phases;
@@ -148,7 +148,7 @@ TABLE plain_lake;
 \set there :work '/tiering_attach_files'
 CREATE SERVER attach_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'there');
 SELECT lake.mirror('copy', 'attach_files');
-SELECT lake.set_tiering('copy', 'at');
+SELECT lake.set_tiering('copy', 'at', transparent => false);
 SELECT lake.attach_mirror('copy', 'copy_lake', 'at', '-infinity');
 
 -- Requests that no dump contains

@@ -16,7 +16,7 @@ CREATE TABLE t (gone int, id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, at da
     customer int REFERENCES customers INITIALLY DEFERRED, twice int GENERATED ALWAYS AS (id * 2) STORED);
 ALTER TABLE t DROP gone;
 INSERT INTO t (at, customer) VALUES ('2000-01-01', 1), ('2000-01-02', 2), ('2000-01-03', 1), ('2999-01-01', 1), (NULL, 1);
-SELECT FROM lake.mirror('t', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+SELECT FROM lake.mirror('t', 'recall') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('t');
 
 -- Constraints apply: a key has been reused, and a customer has been deleted.
@@ -57,7 +57,7 @@ DELETE FROM t WHERE id = 1;
 CALL lake.refresh_mirrors('t');
 SELECT array_agg(id ORDER BY id) FROM lake.at(NULL::t_lake, ref => 'main');
 SELECT tiering_column, keep_local, tiering_boundary FROM lake.mirrors WHERE source = 't'::regclass;
-SELECT FROM lake.set_tiering('t', 'at', '1 day');
+SELECT FROM lake.set_tiering('t', 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('t');
 SELECT (SELECT count(*) FROM t), count(*) FROM t_lake;
 
@@ -66,7 +66,7 @@ CREATE TABLE p (n int, at date) PARTITION BY RANGE (at);
 CREATE TABLE p0 PARTITION OF p FOR VALUES FROM ('2000-01-01') TO ('2003-01-01');
 CREATE TABLE p9 PARTITION OF p FOR VALUES FROM ('2999-01-01') TO (MAXVALUE);
 INSERT INTO p VALUES (1, '2000-01-01'), (2, '2001-01-01'), (2, '2001-01-01'), (3, '2002-01-01');
-SELECT FROM lake.mirror('p', 'recall') m, lake.set_tiering(m, 'at');
+SELECT FROM lake.mirror('p', 'recall') m, lake.set_tiering(m, 'at', transparent => false);
 DROP TABLE p0;
 ALTER TABLE p ALTER n TYPE text USING 'n' || n;
 CREATE TABLE p1 PARTITION OF p FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
@@ -89,7 +89,7 @@ CREATE DOMAIN label AS text;
 CREATE TABLE q (id int PRIMARY KEY, at date, label label) PARTITION BY LIST (id);
 CREATE TABLE q1 PARTITION OF q DEFAULT;
 INSERT INTO q VALUES (1, '2000-01-01', 'a');
-SELECT FROM lake.mirror('q', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+SELECT FROM lake.mirror('q', 'recall') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('q');
 
 -- A deferred unique constraint is checked at once.
@@ -115,7 +115,7 @@ ROLLBACK;
 
 -- Another role's function cannot pose as one in that session, with or without a key.
 CREATE TABLE keyless AS SELECT date '2000-01-01' AS at;
-SELECT FROM lake.mirror('keyless', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+SELECT FROM lake.mirror('keyless', 'recall') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('keyless');
 BEGIN;
 CREATE PROCEDURE pose(statement text) SECURITY DEFINER SET check_function_bodies = off SET row_security = off
@@ -169,7 +169,7 @@ ROLLBACK;
 -- No other role can make the owner's function load an empty mirror.
 BEGIN;
 CREATE TABLE empty (at date);
-SELECT FROM lake.mirror('empty', 'recall') m, lake.set_tiering(m, 'at', '1 day');
+SELECT FROM lake.mirror('empty', 'recall') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 CREATE FUNCTION put() RETURNS void SECURITY DEFINER LANGUAGE sql AS $$ INSERT INTO empty_lake VALUES ('2000-01-01') $$;
 GRANT USAGE ON SCHEMA recall TO pg_monitor;
 SET ROLE pg_monitor;

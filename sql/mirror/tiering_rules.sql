@@ -13,7 +13,7 @@ SET datestyle = ISO;
 -- No statement replaces a cold row.  Keys are compared by their own equality.
 CREATE TABLE hits (id numeric, page name DEFAULT '/', day date, n int, PRIMARY KEY (id, page));
 INSERT INTO hits VALUES (1.0, '/', '2020-01-01', 1000), (2, '/', '2020-01-02', 2000), (3, '/', '2999-01-01', 3000);
-SELECT lake.mirror('hits', 'tiering_rules'), lake.set_tiering('hits', 'day', '90 days');
+SELECT lake.mirror('hits', 'tiering_rules'), lake.set_tiering('hits', 'day', '90 days', transparent => false);
 CALL lake.refresh_mirrors('hits');
 SELECT * FROM lake.set_tiering('hits', 'day', reset => '{keep_local,keep_lake}');
 INSERT INTO hits VALUES (1.00, '/', '2020-01-01', 1);
@@ -70,7 +70,7 @@ SELECT id, day, n FROM hits_lake ORDER BY 1, 2;
 CREATE TABLE logins (who text, day date, PRIMARY KEY (who, day)) PARTITION BY RANGE (day);
 CREATE TABLE logins_default PARTITION OF logins DEFAULT;
 INSERT INTO logins VALUES ('Ann', '2020-01-01'), ('typo', '2206-01-01');
-SELECT lake.mirror('logins', 'tiering_rules'), lake.set_tiering('logins', 'day', '90 days');
+SELECT lake.mirror('logins', 'tiering_rules'), lake.set_tiering('logins', 'day', '90 days', transparent => false);
 CALL lake.refresh_mirrors('logins');
 
 -- A row in the future does not raise the boundary when its partition leaves and returns.
@@ -85,13 +85,13 @@ SELECT array_agg(who ORDER BY day) FROM logins_lake;
 SELECT tiering_boundary FROM lake.mirrors WHERE source = 'logins'::regclass;
 
 -- A new policy counts a row that is in both tables once.
-SELECT * FROM lake.set_tiering('logins', 'day', '90 days', '1 year');
+SELECT * FROM lake.set_tiering('logins', 'day', '90 days', '1 year', transparent => false);
 
 -- Splitting the default partition duplicates nothing, and leaves the boundary alone.
 CREATE TABLE log (id int, at date) PARTITION BY RANGE (at);
 CREATE TABLE log_default PARTITION OF log DEFAULT;
 INSERT INTO log VALUES (1, '2020-01-01'), (2, current_date), (3, '2999-01-01'), (4, NULL);
-SELECT lake.mirror('log', 'tiering_rules'), lake.set_tiering('log', 'at', '90 days');
+SELECT lake.mirror('log', 'tiering_rules'), lake.set_tiering('log', 'at', '90 days', transparent => false);
 CALL lake.refresh_mirrors('log');
 INSERT INTO log VALUES (5, '2019-01-01');
 BEGIN;
@@ -115,7 +115,7 @@ CREATE TABLE sales_1 PARTITION OF sales FOR VALUES IN (1) PARTITION BY RANGE (at
 CREATE TABLE sales_2020 PARTITION OF sales_1 FOR VALUES FROM ('2020-01-01') TO ('2021-01-01');
 CREATE TABLE sales_2 PARTITION OF sales FOR VALUES IN (2);
 INSERT INTO sales VALUES (1, '2020-06-01'), (2, '2020-06-01'), (2, '2022-06-01');
-SELECT lake.mirror('sales', 'tiering_rules'), lake.set_tiering('sales', 'at');
+SELECT lake.mirror('sales', 'tiering_rules'), lake.set_tiering('sales', 'at', transparent => false);
 CALL lake.refresh_mirrors('sales');
 CREATE FOREIGN TABLE other () SERVER tiering_rules OPTIONS ("table" 'sales_lake');
 DELETE FROM other WHERE shop = 1;
@@ -136,7 +136,7 @@ TABLE sales_lake ORDER BY 1, 2;
 -- The policy keeps its time zone.
 CREATE TABLE ticks (id int, at timestamp);
 INSERT INTO ticks SELECT g, localtimestamp - (g + 0.5) * interval '1 hour' FROM generate_series(0, 47) g;
-SELECT lake.mirror('ticks', 'tiering_rules'), lake.set_tiering('ticks', 'at', '24 hours', '40 hours');
+SELECT lake.mirror('ticks', 'tiering_rules'), lake.set_tiering('ticks', 'at', '24 hours', '40 hours', transparent => false);
 SET timezone = 'Pacific/Kiritimati';
 CALL lake.refresh_mirrors('ticks');
 SELECT (SELECT count(*) FROM ticks), count(*) FROM ticks_lake;
@@ -144,7 +144,7 @@ SELECT time_zone FROM lake.mirrors WHERE source = 'ticks'::regclass;
 SET timezone = 'UTC';
 
 -- Each deletion by keep_lake can be undone, even after snapshot expiration.
-SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours', '30 hours');
+SELECT * FROM lake.set_tiering('ticks', 'at', '24 hours', '30 hours', transparent => false);
 CALL lake.refresh_mirrors('ticks');
 CALL lake.refresh_mirrors('ticks');
 SELECT FROM lake.expire_snapshots('ticks_lake', now() + '1 day');
@@ -163,11 +163,11 @@ CREATE TYPE part AS (a int);
 ALTER TYPE part OWNER TO pg_monitor;
 CREATE TABLE wide (id int PRIMARY KEY, at date, n int, r real, d numeric(3), s int, p part, ps part[]);
 INSERT INTO wide VALUES (1, '2000-01-01', 1, 1, 1, 1, '(1)', '{(1),NULL}'), (2, '2000-01-01', 2, 2, 2, 2, NULL, NULL);
-SELECT FROM lake.mirror('wide', 'tiering_rules') m, lake.set_tiering(m, 'at');
+SELECT FROM lake.mirror('wide', 'tiering_rules') m, lake.set_tiering(m, 'at', transparent => false);
 CALL lake.refresh_mirrors('wide');
 ALTER TABLE wide ALTER s TYPE bool USING s = 1;
 ANALYZE wide_lake;
-SELECT FROM lake.set_tiering('wide', 'at', '1 day');
+SELECT FROM lake.set_tiering('wide', 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('wide');
 ALTER TABLE wide ALTER n TYPE bigint, ALTER r TYPE float8, ALTER d TYPE numeric(20);
 ANALYZE wide_lake;
@@ -190,7 +190,7 @@ ALTER TABLE wide ADD origin oid GENERATED ALWAYS AS (tableoid) STORED;
 -- Another writer's rollback is repaired, unless it has removed cold rows.
 CREATE TABLE undone (id int PRIMARY KEY, at date);
 INSERT INTO undone VALUES (1, '2000-01-01');
-SELECT FROM lake.mirror('undone', 'tiering_rules') m, lake.set_tiering(m, 'at', '1 day');
+SELECT FROM lake.mirror('undone', 'tiering_rules') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('undone');
 CREATE FOREIGN TABLE undoer () SERVER tiering_rules OPTIONS (namespace 'tiering_rules', "table" 'undone_lake');
 SELECT snapshot_id AS early FROM lake.refs('undoer') \gset
@@ -216,7 +216,7 @@ CREATE FOREIGN TABLE other_words () SERVER tiering_rules OPTIONS ("table" 'words
 DELETE FROM other_words WHERE word = 'a';
 SELECT FROM lake.rewrite_data_files('words_lake', options => '{"rewrite-all": true}');
 SELECT FROM lake.expire_snapshots('words_lake', now() + '1 day');
-SELECT FROM lake.set_tiering('words', 'at', '1 day');
+SELECT FROM lake.set_tiering('words', 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('words');
 TABLE words_lake ORDER BY 1;
 
@@ -233,14 +233,14 @@ CREATE TABLE spread (v int, id int, at date, PRIMARY KEY (id, at)) PARTITION BY 
 CREATE TABLE spread_1 PARTITION OF spread FOR VALUES IN (1);
 CREATE TABLE spread_2 PARTITION OF spread DEFAULT;
 INSERT INTO spread VALUES (1, 1, '2001-01-01');
-SELECT FROM lake.mirror('spread', 'tiering_rules') m, lake.set_tiering(m, 'at', '1 day');
+SELECT FROM lake.mirror('spread', 'tiering_rules') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('spread');
 INSERT INTO spread VALUES (2, 2, '2000-01-01');
 ALTER TABLE spread DROP CONSTRAINT spread_pkey;
 TABLE spread_lake ORDER BY v;
 
 -- Without a key, other engines can see a late row only once it has moved.
-SELECT lake.set_tiering('spread', 'at', '900 years');
+SELECT lake.set_tiering('spread', 'at', '900 years', transparent => false);
 CALL lake.refresh_mirrors('spread');
 SELECT v FROM lake.at(NULL::spread_lake, ref => 'main') ORDER BY v;
 INSERT INTO spread VALUES (3, 3, '2000-01-01'), (4, 4, '2002-01-01');
@@ -263,7 +263,7 @@ DELETE FROM other_kept WHERE id = 1;
 SELECT FROM lake.rewrite_data_files('other_kept', options => '{"rewrite-all": true}');
 SELECT FROM lake.expire_snapshots('other_kept', now() + '1 day');
 SELECT sum(id) FROM kept_lake;
-SELECT FROM lake.set_tiering('kept', 'at', '1 day');
+SELECT FROM lake.set_tiering('kept', 'at', '1 day', transparent => false);
 CALL lake.refresh_mirrors('kept');
 SELECT sum(id) FROM kept_lake;
 
@@ -323,9 +323,9 @@ SELECT sum(id) FROM kept_lake;
 -- A tiered table cannot have a key that would not be checked against its cold rows.
 CREATE TABLE paths (id int NOT NULL, path int[] PRIMARY KEY, at date);
 SELECT FROM lake.mirror('paths', 'tiering_rules');
-SELECT FROM lake.set_tiering('paths', 'at', '1 day');
+SELECT FROM lake.set_tiering('paths', 'at', '1 day', transparent => false);
 ALTER TABLE paths DROP CONSTRAINT paths_pkey;
-SELECT FROM lake.set_tiering('paths', 'at', '1 day');
+SELECT FROM lake.set_tiering('paths', 'at', '1 day', transparent => false);
 ALTER TABLE paths ADD PRIMARY KEY (path);
 CREATE UNIQUE INDEX paths_index ON paths (path);
 ALTER TABLE paths REPLICA IDENTITY USING INDEX paths_index;
@@ -364,7 +364,7 @@ SELECT * FROM paths_lake ORDER BY id, at;
 -- A tiered table cannot get an inheritance child.
 CREATE TABLE journal (id int, at date);
 INSERT INTO journal VALUES (1, '2020-01-01');
-SELECT lake.mirror('journal', 'tiering_rules'), lake.set_tiering('journal', 'at', '90 days');
+SELECT lake.mirror('journal', 'tiering_rules'), lake.set_tiering('journal', 'at', '90 days', transparent => false);
 CALL lake.refresh_mirrors('journal');
 CREATE TABLE journal_child () INHERITS (journal);
 CREATE TABLE journal_child (LIKE journal);
@@ -378,7 +378,7 @@ SELECT * FROM journal_lake ORDER BY id;
 -- A deleted row does not return when the source is dropped.
 CREATE TABLE retired (id int PRIMARY KEY, at date);
 INSERT INTO retired VALUES (1, '2020-01-01'), (2, '2999-01-01');
-SELECT lake.mirror('retired', 'tiering_rules'), lake.set_tiering('retired', 'at', '90 days');
+SELECT lake.mirror('retired', 'tiering_rules'), lake.set_tiering('retired', 'at', '90 days', transparent => false);
 CALL lake.refresh_mirrors('retired');
 DELETE FROM retired;
 DROP TABLE retired;
@@ -387,7 +387,7 @@ SELECT * FROM retired_lake ORDER BY id;
 -- A cascade cannot take a source's queued rows with it.
 CREATE TYPE entry AS (id int, at date);
 CREATE TABLE entries OF entry;
-SELECT lake.mirror('entries', 'tiering_rules'), lake.set_tiering('entries', 'at', '90 days');
+SELECT lake.mirror('entries', 'tiering_rules'), lake.set_tiering('entries', 'at', '90 days', transparent => false);
 INSERT INTO entries VALUES (1, '2020-01-01');
 DROP TYPE entry CASCADE;
 ALTER TABLE entries NOT OF;
@@ -399,7 +399,7 @@ SELECT * FROM entries_lake;
 -- Another writer's changes of hot rows are undone before the source is dropped.
 CREATE TABLE shared (id int PRIMARY KEY, at date);
 INSERT INTO shared VALUES (1, '2020-01-01'), (2, '2020-01-02'), (3, '2999-01-01');
-SELECT lake.mirror('shared', 'tiering_rules'), lake.set_tiering('shared', 'at', '90 days');
+SELECT lake.mirror('shared', 'tiering_rules'), lake.set_tiering('shared', 'at', '90 days', transparent => false);
 CALL lake.refresh_mirrors('shared');
 CREATE FOREIGN TABLE shared_writer () SERVER tiering_rules OPTIONS (table 'shared_lake');
 DELETE FROM shared_writer WHERE id > 1;
@@ -411,7 +411,7 @@ SELECT * FROM shared_lake ORDER BY id;
 CREATE TABLE prices (at date, n int DEFAULT 5, half numeric(5, 0) GENERATED ALWAYS AS (n / 2.0) STORED,
     code char(3) DEFAULT 'a', codes char(3)[] DEFAULT '{a}', rates numeric(5, 2)[] DEFAULT '{1.5}');
 INSERT INTO prices VALUES ('2020-01-01'), ('2999-01-01');
-SELECT lake.mirror('prices', 'tiering_rules'), lake.set_tiering('prices', 'at', '90 days');
+SELECT lake.mirror('prices', 'tiering_rules'), lake.set_tiering('prices', 'at', '90 days', transparent => false);
 CALL lake.refresh_mirrors('prices');
 ALTER TABLE prices ALTER half TYPE numeric(5, 2), ALTER code TYPE bpchar, ALTER codes TYPE bpchar[];
 ALTER TABLE prices ALTER rates TYPE numeric[];
@@ -447,7 +447,7 @@ SET lakefdw.default_server = tiering_rules;
 CREATE TABLE lake_bills (LIKE bills INCLUDING GENERATED) USING iceberg;
 INSERT INTO bills VALUES ('2020-01-01', 1), ('2999-01-01', 2);
 INSERT INTO lake_bills SELECT at, n FROM bills;
-SELECT lake.mirror('bills', 'tiering_rules'), lake.set_tiering('bills', 'at', '90 days');
+SELECT lake.mirror('bills', 'tiering_rules'), lake.set_tiering('bills', 'at', '90 days', transparent => false);
 CALL lake.refresh_mirrors('bills');
 CREATE OR REPLACE FUNCTION tax(n int) RETURNS int IMMUTABLE RETURN n * 10;
 DO $$

@@ -227,19 +227,32 @@ ALTER TABLE events INHERIT ancestor;
 CREATE TABLE child PARTITION OF parent (PRIMARY KEY (id)) DEFAULT;
 CREATE TABLE keyless (day date);
 SELECT FROM unnest('{child, keyless}'::regclass[]) t, lake.mirror(t, 'transparent');
-SELECT lake.set_tiering('child', 'day', transparent => true);
-SELECT lake.set_tiering('keyless', 'day', transparent => true);
+SELECT lake.set_tiering('child', 'day');
+SELECT lake.set_tiering('keyless', 'day');
+SELECT lake.attach_mirror('keyless', 'keyless_lake', 'day', '-infinity');
+SELECT lake.set_tiering('child', 'day', transparent => false);
+SELECT lake.attach_mirror('keyless', 'keyless_lake', 'day', '-infinity', transparent => false);
 
--- The choice is required if views or policies would lose rows.  Each key gets a warning.
+-- A new policy is transparent by default, and an existing one keeps its choice.
+CREATE TABLE usual (id int PRIMARY KEY, day date);
+INSERT INTO usual VALUES (1, '2020-01-01'), (2, current_date);
+SELECT FROM lake.mirror('usual', 'transparent') m, lake.set_tiering(m, 'day', '1 day');
+CALL lake.refresh_mirrors('usual');
+\set counts 'SELECT count(*), (SELECT count(*) FROM ONLY usual) FROM usual;'
+:counts
+SELECT FROM lake.set_tiering('usual', transparent => false);
+SELECT FROM lake.set_tiering('usual', 'day', '2 days');
+SELECT lake.attach_mirror('usual', 'usual_lake', 'day', '2021-01-01 UTC', transparent => NULL);
+:counts
+SELECT lake.drop_mirror('usual');
+SELECT lake.attach_mirror('usual', 'usual_lake', 'day', '2021-01-01 UTC');
+:counts
+
+-- Each key gets a warning.
 SET client_min_messages = warning;
 CREATE TABLE chosen (id int PRIMARY KEY, day date, code text UNIQUE, tenant int REFERENCES tenants);
-CREATE VIEW chosen_view AS TABLE chosen;
-CREATE MATERIALIZED VIEW chosen_count AS SELECT count(*) FROM chosen;
-ALTER TABLE chosen ENABLE ROW LEVEL SECURITY;
 SELECT FROM lake.mirror('chosen', 'transparent');
-SELECT lake.set_tiering('chosen', 'day');
-SELECT lake.set_tiering('chosen', keep_local => '1 day');
-SELECT lake.set_tiering('chosen', keep_local => '1 day', transparent => false);
+SELECT lake.set_tiering('chosen', 'day', '1 day', transparent => false);
 SELECT lake.set_tiering('chosen', keep_local => '2 days');
 
 -- That includes the keys that only a partition has, but not its copies of the parent's.
@@ -254,6 +267,9 @@ SELECT lake.set_tiering('split', 'day', '1 day');
 SET search_path = transparent;
 SET client_min_messages = error;
 SELECT lake.set_tiering('chosen', transparent => true);
+SELECT lake.stop_tiering('chosen');
+SELECT lake.set_tiering('chosen', 'day');
+SELECT lake.set_tiering('chosen', 'day', transparent => false);
 
 SELECT lake.stop_tiering('parted');
 SELECT count(*), (SELECT count(*) FROM parted_new), (SELECT transparent FROM lake.mirrors WHERE source = 'parted'::regclass) FROM parted;

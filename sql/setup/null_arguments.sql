@@ -31,7 +31,7 @@ SELECT FROM lake.clone_schema('null_arguments', 'null_trial');
 INSERT INTO null_trial.t VALUES (5, '2020-01-05');
 CREATE TABLE plain (id int PRIMARY KEY, at date NOT NULL);
 CREATE TABLE tiered (LIKE plain INCLUDING ALL);
-SELECT FROM lake.mirror('tiered') m, lake.set_tiering(m, 'at', '90 days', '7 years');
+SELECT FROM lake.mirror('tiered') m, lake.set_tiering(m, 'at', '90 days', '7 years', transparent => false);
 CREATE TABLE parent (id int) PARTITION BY LIST (id);
 CREATE TABLE part PARTITION OF parent FOR VALUES IN (1);
 CREATE TABLE archive (id int, at date) USING iceberg;
@@ -101,8 +101,8 @@ CREATE VIEW functions AS
   SELECT proname AS function, proargnames[:pronargs] AS names, pronargs - pronargdefaults AS required, proisstrict
   FROM pg_proc WHERE pronamespace = 'lake'::regnamespace AND provolatile = 'v' AND prokind = 'f' AND pronargs > 0
     AND provariadic = 0 AND proname !~ '^lakefdw_'
-    -- This overload cannot have defaults, so it takes nulls instead; see the test mirror_schema.
-    AND (proname, pronargs) <> ('mirror_schema', 4);
+    -- These overloads cannot have defaults, so they take nulls instead; see their own tests.
+    AND (proname, pronargs) NOT IN (('mirror_schema', 4), ('attach_mirror', 5));
 
 -- Only those that need a row type or a column list are left out, and none is strict.
 SELECT function, proisstrict FROM functions LEFT JOIN calls USING (function)

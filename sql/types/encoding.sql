@@ -61,7 +61,7 @@ SELECT pg_typeof(t.e), * FROM t, bytes;
 -- The options of a mirror name local objects.
 CREATE TABLE "café" (id int PRIMARY KEY, "créé" date);
 INSERT INTO "café" VALUES (1, '2001-01-01'), (2, '2999-01-01');
-SELECT lake.mirror('café', 'forms'), lake.set_tiering('café', 'créé', keep_local => '1 day');
+SELECT lake.mirror('café', 'forms'), lake.set_tiering('café', 'créé', keep_local => '1 day', transparent => false);
 CALL lake.refresh_mirrors();
 SELECT id, id IN (SELECT id FROM "café") AS is_hot FROM "café_lake" ORDER BY id;
 ALTER TABLE "café" ENABLE ROW LEVEL SECURITY;

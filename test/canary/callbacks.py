@@ -214,8 +214,8 @@ def run_workers(canary):
     queue_changes()
     with Session("author", "lake") as author, Session(SUPERUSER, "postgres") as admin:
         author.run("""SELECT lake.mirror('unmirrored', 'lake'),
-                        lake.set_tiering('tiered', 'at', '1 year', '2 years'),
-                        lake.set_tiering('shared', 'at', '1 year')""")
+                        lake.set_tiering('tiered', 'at', '1 year', '2 years', transparent => false),
+                        lake.set_tiering('shared', 'at', '1 year', transparent => false)""")
         for _ in range(12):
             author.run("CALL add_rows('lake_part')")
         canary.read_hits()

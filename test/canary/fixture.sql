@@ -208,9 +208,9 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   CREATE TABLE row_user (id dom PRIMARY KEY, whole secured_lake) USING iceberg;
   INSERT INTO row_user VALUES (1);
 
-  SELECT lake.set_tiering('tiered', 'at'), lake.set_tiering('shared', 'at'),
-    lake.set_tiering('typed', 'at', '1 year'), lake.set_tiering('spanning', 'at', '1 year', transparent => true),
-    lake.mirror('late', 'lake'), lake.set_tiering('late', 'at', '1 year');
+  SELECT lake.set_tiering('tiered', 'at', transparent => false), lake.set_tiering('shared', 'at', transparent => false),
+    lake.set_tiering('typed', 'at', '1 year', transparent => false), lake.set_tiering('spanning', 'at', '1 year', transparent => true),
+    lake.mirror('late', 'lake'), lake.set_tiering('late', 'at', '1 year', transparent => false);
   CALL lake.refresh_mirrors();
   SELECT lake.create_branch(rel, 'b'), lake.create_tag(rel, 't'),
     lake.set_properties(rel, '{"write.wap.enabled": "true"}')
@@ -250,7 +250,7 @@ CREATE TABLE like_leaf PARTITION OF like_root DEFAULT;
 SELECT format($$INSERT INTO like_%s (id, at) VALUES (%s, %L)$$, name, id, at)
 FROM unnest('{lake, part, source, root}'::text[]) name, (VALUES (1, '2000-01-01'), (2, current_date)) v (id, at) \gexec
 \if :lake
-  SELECT lake.mirror('like_source', 'lake', '{"format_version": 3}'), lake.set_tiering('like_source', 'at', '1 year');
+  SELECT lake.mirror('like_source', 'lake', '{"format_version": 3}'), lake.set_tiering('like_source', 'at', '1 year', transparent => false);
   CALL lake.refresh_mirrors('like_source');
 \endif
 

@@ -51,7 +51,7 @@ def create_tables(session, role):
         INSERT INTO managed TABLE source;
         INSERT INTO managed VALUES (3, NULL, NULL, '{role}');
         SELECT lake.mirror('source', 'lake');
-        SELECT lake.set_tiering('source', 'at', '1 year', '1000 years')""")
+        SELECT lake.set_tiering('source', 'at', '1 year', '1000 years', transparent => false)""")
     session.run("CALL lake.refresh_mirrors('source')")
     session.run(f"INSERT INTO source VALUES (3, '2000-01-01', now(), '{role}')")
 

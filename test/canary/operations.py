@@ -239,8 +239,8 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
 )) + each("plain typed parted tiered shared", calls(
     "abandon_mirror('{t}')",
     """attach_mirror('{t}', '{t}_lake', 'at', (SELECT coalesce(max(tiering_boundary), '-infinity')
-                     FROM lake.mirrors WHERE source = '{t}'::regclass))""",
-    "set_tiering('{t}', 'at', '1 day')",
+                     FROM lake.mirrors WHERE source = '{t}'::regclass), transparent => false)""",
+    "set_tiering('{t}', 'at', '1 day', transparent => false)",
     "stop_tiering('{t}')",
 )) + once(calls(
     "mirror('unmirrored', 'lake')",
@@ -343,7 +343,7 @@ SUPPLIED = [Operation(sql.format(VERSION_3), sql.format(""), DIRECT) for sql in 
     "sync_table('like_part')",
     "changes(NULL::like_part)",
     "archive_partition('like_leaf', 'lake')",
-    "set_tiering('like_source', 'at', '1 day')",
+    "set_tiering('like_source', 'at', '1 day', transparent => false)",
 ) + ["TABLE like_source_lake; UPDATE like_source_lake SET x = 1 WHERE id = 1"], None, DIRECT) + each(
     "like_lake", calls(f"rollback_to_snapshot('{{t}}', {FIRST})"), OWNER_INSERTS, DIRECT) + each(
     "like_source", calls("stop_tiering('{t}')"), OWNER_INSERTS, DIRECT)
@@ -361,7 +361,7 @@ LENT = [Operation(as_author(sql), as_author(twin), NEIGHBOR) for sql, twin, _ in
         once(["ALTER TABLE typed ALTER a TYPE dom[] USING ARRAY[d]",
               "ALTER TABLE like_lake ALTER x TYPE their_dom[] USING ARRAY[d]"], DDL) +
         each("typed tiered", ["TRUNCATE {t}", "CALL add_rows('{t}')"], SAME) +
-        each("typed tiered", calls("drop_mirror('{t}')", "set_tiering('{t}', 'at', '2 years')")) + once([
+        each("typed tiered", calls("drop_mirror('{t}')", "set_tiering('{t}', 'at', '2 years', transparent => false)")) + once([
             "DROP TABLE tiered_old",
             "ALTER TABLE tiered ATTACH PARTITION loose " + NEW_RANGE,
         ], DDL) + once([

@@ -12,7 +12,7 @@ DROP_KEY = "ALTER TABLE t DROP CONSTRAINT t_pkey"
 # Only rows with a negative id are old enough to become cold.
 ROWS = "INSERT INTO t VALUES (0, -1, '2000-01-01'), (0, 1, '2800-01-01');"
 MIRROR = ["SELECT lake.mirror('t', '{s}')"]
-TIER = ["SELECT lake.set_tiering('t', 'at', '1 year', '500 years')"]
+TIER = ["SELECT lake.set_tiering('t', 'at', '1 year', '500 years', transparent => false)"]
 REFRESH = ["CALL lake.refresh_mirrors()", "INSERT INTO t VALUES (0, 2, '2800-01-01')"]
 AS_DUMP = "SET check_function_bodies = off; SET row_security = off; "
 UNTRACK = AS_DUMP + "DROP TRIGGER lakefdw_t_queue ON t"
@@ -71,9 +71,9 @@ BY_ROLE = {"author": {
     "drop_mirror": "SELECT lake.drop_mirror('t')",
     "drop_by_target": "SELECT lake.drop_mirror('t_lake')",
     "remirror": "SELECT lake.drop_mirror('t'); SELECT lake.mirror('t', '{s}', name => 'second')",
-    "tier": "SELECT lake.set_tiering('t', 'at', '2 years')",
+    "tier": "SELECT lake.set_tiering('t', 'at', '2 years', transparent => false)",
     "untier": "SELECT lake.stop_tiering('t_lake')",
-    "attach_mirror": "SELECT lake.attach_mirror('t', 't_lake', 'at', '2010-01-01 UTC')",
+    "attach_mirror": "SELECT lake.attach_mirror('t', 't_lake', 'at', '2010-01-01 UTC', transparent => false)",
     "refresh": "CALL lake.refresh_mirrors('t')",
     "archive": "SELECT lake.archive_partition('old', '{s}')",
     "maintain": "CALL lake.maintain()",

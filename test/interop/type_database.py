@@ -95,7 +95,7 @@ class Database:
             FROM generate_series(1, 40) id""")
         for table in source, tiered:
             self.run(f"SELECT lake.mirror('{table}', 'lake', '{as_json}')")
-        self.run(f"SELECT lake.set_tiering('{tiered}', 'day', '30 days')")
+        self.run(f"SELECT lake.set_tiering('{tiered}', 'day', '30 days', transparent => false)")
         refresh("loading")
         self.run("CALL lake.refresh_mirrors()")
         self.expect(f"SELECT count(*) FROM ONLY {tiered}", 20)
@@ -123,7 +123,7 @@ class Database:
             INSERT INTO @ SELECT {value}, id, current_date - id % 2 * 100 FROM generate_series(1, 5000) id""")
         for table in source, tiered:
             self.run(f"SELECT lake.mirror('{table}', 'lake', '{as_json}')")
-        self.run(f"SELECT lake.set_tiering('{tiered}', 'day', '30 days')")
+        self.run(f"SELECT lake.set_tiering('{tiered}', 'day', '30 days', transparent => false)")
         for statement in ("SELECT", "UPDATE @ SET day = day + 1 WHERE id % 4 = 0", "DELETE FROM @ WHERE id % 6 = 0",
                           f"UPDATE @ SET c = {value.replace('id', '(-id)')} WHERE id % 10 = 0"):
             change(statement)

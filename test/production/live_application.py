@@ -28,7 +28,7 @@ def repeat_call(match):
 
 MIRROR_PGBENCH = """
 SELECT * FROM lake.mirror_schema('bank', 'lake');
-SELECT FROM lake.set_tiering('bank.pgbench_history', 'mtime', '1 day');
+SELECT FROM lake.set_tiering('bank.pgbench_history', 'mtime', '1 day', transparent => false);
 CALL lake.refresh_mirrors();
 """
 

@@ -151,7 +151,7 @@ class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
     def test_tiering_is_refused(self):
         self.db.run(f"""CREATE TABLE visits (id int PRIMARY KEY, at date);
                         SELECT lake.mirror('visits', '{self.name}', '{{"partition_by": "month(at)"}}')""")
-        self.assertFails("SELECT lake.set_tiering('visits', 'at', '1 day')",
+        self.assertFails("SELECT lake.set_tiering('visits', 'at', '1 day', transparent => false)",
                          "0A000", "external catalog")
 
     def test_second_table_in_a_transaction(self):

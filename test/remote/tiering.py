@@ -11,7 +11,7 @@ class Tiering(harness.LakeTest):
     def test_lookup_of_cold_row(self):
         self.db.run(f"""CREATE TABLE events (id bigint PRIMARY KEY, at timestamptz, v text);
                         SELECT lake.mirror('events', '{self.name}', '{{"partition_by": "day(at)"}}');
-                        SELECT lake.set_tiering('events', 'at', '1 day')""")
+                        SELECT lake.set_tiering('events', 'at', '1 day', transparent => false)""")
         for first in range(0, 100, 10):
             self.db.run(f"""INSERT INTO events SELECT i, now() - (102 - i / 100) * interval '1 day', md5(i::text)
                             FROM generate_series({first * 100}, {first * 100 + 999}) i""")

@@ -115,7 +115,7 @@ sql('tiered', q{SET ROLE app;
 	CREATE TABLE t ("the key" text PRIMARY KEY, at date, n serial CONSTRAINT earlier UNIQUE);
 	ALTER TABLE t REPLICA IDENTITY USING INDEX earlier;
 	INSERT INTO t VALUES ('1', '2000-01-03');
-	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year');
+	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year', transparent => false);
 	CALL lake.refresh_mirrors();
 	SET timezone = 'Asia/Tokyo';
 	SELECT lake.set_tiering('t', 'at', '400 years', '500 years', reset => '{time_zone}');
@@ -216,7 +216,7 @@ sub check_tiering
 }
 
 sql('postgres', "CREATE TABLE visits (id int PRIMARY KEY, at date);
-	SELECT lake.mirror('visits'), lake.set_tiering('visits', 'at', '1 day')");
+	SELECT lake.mirror('visits'), lake.set_tiering('visits', 'at', '1 day', transparent => false)");
 check_tiering($node, 'on the primary');
 sql('postgres', "CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp');
 	CREATE TABLE shared AS SELECT 1 AS id, date '2000-01-01' AS at;
@@ -250,7 +250,7 @@ $standby->safe_psql('packed', "CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/packed');
 	CREATE DOMAIN d AS int;
 	CREATE TABLE t (at date, v d[]);
-	SELECT lake.mirror('t'), lake.set_tiering('t', 'at');
+	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', transparent => false);
 	CALL lake.refresh_mirrors();
 	INSERT INTO t VALUES (now(), '{1}')");
 my $bin = $standby->safe_psql('postgres', change_sql() . "SELECT setting FROM pg_config WHERE name = 'BINDIR'");

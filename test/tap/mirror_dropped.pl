@@ -18,7 +18,7 @@ $node->safe_psql('original', "CREATE EXTENSION IF NOT EXISTS lakefdw;
 	CREATE ROLE backup BYPASSRLS IN ROLE pg_read_all_data;
 	GRANT CREATE ON SCHEMA public TO app; GRANT USAGE ON FOREIGN SERVER lake TO app; SET ROLE app;
 	CREATE TABLE t (id int PRIMARY KEY, at date); INSERT INTO t VALUES (1, '2000-01-01'), (2, '9000-01-01');
-	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 day'); CALL lake.refresh_mirrors();
+	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 day', transparent => false); CALL lake.refresh_mirrors();
 	ALTER TABLE t ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 	CREATE VIEW by_owner AS TABLE t_lake;
 	CREATE FUNCTION as_owner() RETURNS bigint SECURITY DEFINER RETURN (SELECT sum(id) FROM t_lake);

@@ -46,7 +46,7 @@ unlike(sql('live', $_), qr/NOTICE|ERROR/, "no notice for $_")
 
 $node->safe_psql('live', "CREATE TABLE idle (LIKE t INCLUDING ALL); CREATE TABLE tiered (LIKE t INCLUDING ALL);
 	INSERT INTO tiered TABLE t; INSERT INTO idle TABLE t;
-	SELECT lake.mirror('idle'), lake.mirror('tiered'), lake.set_tiering('tiered', 'at', '1 day');
+	SELECT lake.mirror('idle'), lake.mirror('tiered'), lake.set_tiering('tiered', 'at', '1 day', transparent => false);
 	CALL lake.refresh_mirrors();
 	INSERT INTO t VALUES (3, '2900-01-01'); INSERT INTO tiered VALUES (3, '2900-01-01')");
 $node->safe_psql('postgres', 'CREATE DATABASE copied TEMPLATE live');

@@ -47,7 +47,7 @@ sql(q{
 	SELECT lake.mirror('accounts', 'lake'), lake.mirror('history', 'files'),
 		lake.mirror('sessions', 'files', '{"format_version": 3}'),
 		lake.mirror('events', 'lake'), lake.mirror('readings', 'lake', '{"format_version": 3}');
-	SELECT lake.set_tiering('events', 'at', '24:00:01'), lake.set_tiering('readings', 'at', '24:00:01');
+	SELECT lake.set_tiering('events', 'at', '24:00:01', transparent => false), lake.set_tiering('readings', 'at', '24:00:01', transparent => false);
 
 	CREATE FUNCTION add_partitions() RETURNS void LANGUAGE plpgsql AS $$
 	DECLARE

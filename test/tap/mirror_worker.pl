@@ -154,7 +154,7 @@ query('DROP TABLE year2');
 is(stored('years'), '2|3', 'a crash keeps none of those changes');
 
 query(q{CREATE TABLE late AS SELECT 1 AS id, date '2000-01-01' AS at;
-	SELECT lake.mirror('late', 'lake'); SELECT lake.set_tiering('late', 'at', '1 year');
+	SELECT lake.mirror('late', 'lake'); SELECT lake.set_tiering('late', 'at', '1 year', transparent => false);
 	CALL lake.refresh_mirrors('late'); INSERT INTO late VALUES (2, '1999-01-01')});
 crash_in_refresh("CALL lake.refresh_mirrors('late');");
 query("CALL lake.refresh_mirrors('late')");

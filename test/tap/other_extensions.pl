@@ -143,7 +143,7 @@ my @accesses = (
 	[ "add_files('t', '$node->{warehouse}/loose')", 'WRITE t' ],
 	[ "rest_request('GET', '/v1/namespaces/audited/tables/t')", 'READ t' ],
 	[ "mirror('heap')", 'READ heap' ],
-	[ "mirror('heap') m, lake.set_tiering(m, 'at', '1 day')", 'WRITE heap' ],
+	[ "mirror('heap') m, lake.set_tiering(m, 'at', '1 day', transparent => false)", 'WRITE heap' ],
 	[ "archive_partition('part', 'lake')", 'READ part' ]);
 
 sub check_object_audit

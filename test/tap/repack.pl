@@ -47,7 +47,7 @@ my ($writer, $repacker, $refresher) = map { open_session($node) } 1 .. 3;
 
 foreach my $kind (qw(plain tiered))
 {
-	sql("SELECT lake.set_tiering('events', 'day', keep_local => '10 days')") if $kind eq 'tiered';
+	sql("SELECT lake.set_tiering('events', 'day', keep_local => '10 days', transparent => false)") if $kind eq 'tiered';
 
 	do_sql($writer, 'BEGIN; LOCK events IN ACCESS SHARE MODE;');
 	send_sql($repacker, 'REPACK (CONCURRENTLY) events;');

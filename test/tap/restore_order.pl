@@ -57,7 +57,7 @@ sql('original', qq{
 	INSERT INTO source VALUES (1, '2000-01-01'), (2, '2999-01-01');
 	CREATE TABLE tiered AS TABLE source;
 	SELECT lake.mirror('tiered', 'lake');
-	SELECT lake.set_tiering('tiered', 'at', '1 year');
+	SELECT lake.set_tiering('tiered', 'at', '1 year', transparent => false);
 	CREATE TABLE exported AS TABLE source;
 	SELECT lake.mirror('exported', 'files');
 	CALL lake.refresh_mirrors();}

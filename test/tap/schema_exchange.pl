@@ -131,7 +131,7 @@ my $source = "CREATE TABLE tables.t (id int PRIMARY KEY, at date); $rows";
 my $create = "SELECT FROM lake.mirror('tables.t', 'lake', name => 'mirrors.t')";
 my $refresh = 'CALL lake.refresh_mirrors()';
 my $changed = "$source; $create; $refresh; UPDATE tables.t SET id = 5 WHERE id = 2";
-my $tier = "SELECT FROM lake.set_tiering('tables.t', 'at', keep_local => '1 day')";
+my $tier = "SELECT FROM lake.set_tiering('tables.t', 'at', keep_local => '1 day', transparent => false)";
 my $mirrored = 'SELECT sum(id) FROM mirrors.t';
 my $copied = "SELECT sum(id) FROM lake.at(NULL::mirrors.t, ref => 'main')";
 

@@ -56,7 +56,7 @@ sub sql { return $node->safe_psql('postgres', "SET client_min_messages = warning
 sub publisher { return $origin->safe_psql('postgres', $_[0]); }
 sub messages { return ($node->psql('postgres', "\\set VERBOSITY verbose\n$_[0]"))[2]; }
 sub refused { return like(messages($_[0]), $REFUSAL, $_[1]); }
-sub tier { return "SELECT lake.set_tiering('$_[0]', 'at', '30 days');"; }
+sub tier { return "SELECT lake.set_tiering('$_[0]', 'at', '30 days', transparent => false);"; }
 sub untier { return "SELECT lake.stop_tiering('$_[0]');"; }
 sub await { return $node->poll_query_until('postgres', $_[0]) || die "timed out: $_[0]"; }
 sub await_copy { return await("SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel"); }
@@ -119,7 +119,7 @@ foreach my $pair ([qw(root leaf)], [qw(leaf root)])
 	sql("DROP SUBSCRIPTION s; DROP TABLE ${tiered}_lake");
 }
 
-sql("SELECT lake.set_tiering('t', 'at')");
+sql("SELECT lake.set_tiering('t', 'at', transparent => false)");
 my $blocker = start_blocker(tier('t'));
 refused("$SUBSCRIBE t", 'subscribing during set_tiering');
 $blocker->finish;
@@ -131,12 +131,24 @@ like(messages("$SUBSCRIBE t"), qr/55000: .* has cold rows.*HINT.*stop_tiering/s,
 nothing_is_left('refused copy');
 like(messages("$SUBSCRIBE t WITH (enabled = false, copy_data = false); DROP SUBSCRIPTION s"),
 	qr/WARNING.*cannot change the cold rows/, 'and otherwise cause a warning');
-sql(untier('t') . "DELETE FROM t; SELECT lake.set_tiering('t', 'at')");
+sql(untier('t') . "DELETE FROM t; SELECT lake.set_tiering('t', 'at', transparent => false)");
 
 publisher("SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
 $blocker = start_blocker("$SUBSCRIBE t WITH (create_slot = false, enabled = false)");
 refused(tier('t'), 'set_tiering during CREATE SUBSCRIPTION');
 $blocker->finish;
+
+foreach my $call ("set_tiering('t', 'at'", "attach_mirror('t', 't_lake', 'at', '-infinity'")
+{
+	like(messages(untier('t') . "SELECT lake.$call)"), qr/22023: argument "transparent" is required/,
+		"a subscribed table must choose in $call)");
+	foreach my $choice (qw(true false))
+	{
+		like(sql(untier('t') . "SELECT lake.$call, transparent => $choice);
+			SELECT transparent::text FROM lake.mirrors WHERE source = 't'::regclass"),
+			qr/^$choice\z/m, "and may choose $choice");
+	}
+}
 
 # ---- lake.mirrors ----
 
@@ -192,7 +204,7 @@ my $keyless = "CREATE TABLE log (at date) PARTITION BY RANGE (at);
 	INSERT INTO log VALUES ('2000-01-01');";
 my $dates = "CALL lake.refresh_mirrors('log'); CALL lake.refresh_mirrors('log'); TABLE log_lake ORDER BY 1";
 publisher("$keyless DROP TABLE log_old; CREATE PUBLICATION log FOR TABLE log");
-sql("$keyless SELECT lake.mirror('log'), lake.set_tiering('log', 'at'); $dates; DROP TABLE log_old;" .
+sql("$keyless SELECT lake.mirror('log'), lake.set_tiering('log', 'at', transparent => false); $dates; DROP TABLE log_old;" .
 	"$SUBSCRIBE log WITH (copy_data = false)" =~ s/SUBSCRIPTION s/SUBSCRIPTION log/r);
 publisher("INSERT INTO log VALUES ('2000-06-01')");
 await('SELECT count(*) = 1 FROM log');

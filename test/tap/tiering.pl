@@ -24,7 +24,7 @@ sql(qq{
 	CREATE TABLE big (id int PRIMARY KEY, at timestamptz);
 	INSERT INTO big SELECT g, now() - interval '1 day' * (CASE WHEN g <= 25000 THEN 100 WHEN g <= 25010 THEN 500 ELSE 2 END)
 		FROM generate_series(1, 25020) g;
-	SELECT lake.mirror('big', 'lake'), lake.set_tiering('big', 'at', '90 days', '1 year');
+	SELECT lake.mirror('big', 'lake'), lake.set_tiering('big', 'at', '90 days', '1 year', transparent => false);
 });
 ok($node->poll_query_until('postgres', 'SELECT count(*) = 25010 FROM big_lake'),
 	'the worker applies keep_lake');
@@ -33,7 +33,7 @@ sql(q{
 	CREATE FOREIGN TABLE other () SERVER lake OPTIONS (namespace 'public', "table" 'big_lake');
 	DELETE FROM other WHERE id = 25020;
 	DROP FOREIGN TABLE other;
-	SELECT lake.set_tiering('big', 'at', '1 day');
+	SELECT lake.set_tiering('big', 'at', '1 day', transparent => false);
 });
 $node->poll_query_until('postgres', 'SELECT count(*) = 0 FROM big') or die 'no eviction';
 is(sql('SELECT count(*) FROM big_lake'), 25010, 'a hot row that another writer has deleted is not lost');
@@ -48,7 +48,7 @@ sql(q{
 	CREATE TABLE p_default PARTITION OF p DEFAULT;
 	SELECT lake.mirror('p', 'lake');
 	CALL lake.refresh_mirrors('p');
-	SELECT lake.set_tiering('p', 'at');
+	SELECT lake.set_tiering('p', 'at', transparent => false);
 	CALL lake.refresh_mirrors('p');
 	INSERT INTO p VALUES (1, '2000-06-01'), (2, '1999-06-01'), (4, current_date);
 	CREATE PUBLICATION everything FOR ALL TABLES;
@@ -61,7 +61,7 @@ $standby->append_conf('postgresql.conf', 'max_standby_streaming_delay = -1');
 $standby->start;
 my $reader = $standby->background_psql('postgres', on_error_stop => 0);
 $reader->query_safe('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
-sql("SELECT lake.set_tiering('p', 'at', '1 day'); CALL lake.refresh_mirrors('p')");
+sql("SELECT lake.set_tiering('p', 'at', '1 day', transparent => false); CALL lake.refresh_mirrors('p')");
 is(counts('p'), '1|3|7', 'a partition is dropped, and a row is deleted');
 $standby->poll_query_until('postgres', "SELECT to_regclass('p_old') IS NULL") or die 'no replay';
 like(($reader->query("SELECT sum(id) FROM p_lake;\n\\echo :SQLSTATE"))[0], qr/^40001$/,
@@ -85,7 +85,7 @@ my $origin = $node->connstr('origin');
 sql(qq{
 	$table;
 	INSERT INTO replica VALUES (1, '2000-01-01', 1000);
-	SELECT lake.mirror('replica', 'lake'), lake.set_tiering('replica', 'at', '1 day', '100 years');
+	SELECT lake.mirror('replica', 'lake'), lake.set_tiering('replica', 'at', '1 day', '100 years', transparent => false);
 	CALL lake.refresh_mirrors('replica');
 	SELECT lake.set_tiering('replica', reset => '{keep_local}');
 	CREATE SUBSCRIPTION late CONNECTION \$\$$origin\$\$ PUBLICATION late
@@ -102,7 +102,7 @@ $node->safe_psql('origin', q{
 });
 $node->poll_query_until('postgres', 'SELECT NOT subenabled FROM pg_subscription') or die 'no conflict';
 is(sql('SELECT sum(n) FROM replica_lake'), 1030, 'a subscription adds late rows, but replaces none');
-sql("DROP SUBSCRIPTION late; SELECT lake.set_tiering('replica', 'at', '1 day', '100 years');
+sql("DROP SUBSCRIPTION late; SELECT lake.set_tiering('replica', 'at', '1 day', '100 years', transparent => false);
 	CALL lake.refresh_mirrors('replica')");
 my $tag = sql("SELECT name FROM lake.refs('replica_lake') WHERE name LIKE 'keep_lake%'");
 is(sql("SELECT sum(n) - (SELECT sum(n) FROM replica_lake) FROM lake.at(NULL::replica_lake, ref => '$tag')"),
@@ -124,7 +124,7 @@ SKIP:
 			SELECT partman.create_parent('public.$name', 'at', 'native', 'daily',
 				p_start_partition => (current_date - 10)::text);
 			INSERT INTO $name SELECT g, current_date - g FROM generate_series(1, 10) g;
-			SELECT lake.mirror('$name', 'lake'), lake.set_tiering('$name', 'at');
+			SELECT lake.mirror('$name', 'lake'), lake.set_tiering('$name', 'at', transparent => false);
 			CALL lake.refresh_mirrors('$name');
 			INSERT INTO $name SELECT g + 10, current_date - g FROM generate_series(1, 10) g;
 			UPDATE partman.part_config SET retention = '5 days', retention_keep_table = $detaches,
@@ -132,7 +132,7 @@ SKIP:
 			SELECT partman.run_maintenance('public.$name');
 		});
 		like(counts($name), qr/^1[02]\|20\|210$/, "pg_partman's retention keeps the rows of $name");
-		sql("SELECT lake.set_tiering('$name', 'at', '2 days'); CALL lake.refresh_mirrors('$name')");
+		sql("SELECT lake.set_tiering('$name', 'at', '2 days', transparent => false); CALL lake.refresh_mirrors('$name')");
 		is(counts($name), '4|20|210', 'keep_local drops its partitions');
 		sql(qq{
 			SELECT partman.run_maintenance('public.$name');
@@ -151,7 +151,7 @@ SKIP:
 		"CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
 	$node->safe_psql('postgres', "CREATE TABLE logins (who text COLLATE loose PRIMARY KEY, at date);
 		INSERT INTO logins VALUES ('Ann', '2000-01-01');
-		SELECT lake.mirror('logins', 'lake'), lake.set_tiering('logins', 'at', '1 day');
+		SELECT lake.mirror('logins', 'lake'), lake.set_tiering('logins', 'at', '1 day', transparent => false);
 		CALL lake.refresh_mirrors('logins')");
 	like(($node->psql('postgres', "INSERT INTO logins VALUES ('ANN', '2000-01-01')"))[2],
 		qr/conflicts with a cold row/, 'the collation decides whether a key is cold');

@@ -68,7 +68,7 @@ sub attach_sql
 	return for_all("SELECT lake.attach_mirror('%', mirror, 'at',
 			coalesce(tiering_boundary, (SELECT min(at) FROM % WHERE id <> 5)))
 		FROM lake.mirrors WHERE mirror = '%_lake'::regclass AND state = 'detached';
-		SELECT lake.set_tiering('%', 'at', '90 days')", @_);
+		SELECT lake.set_tiering('%', 'at', '90 days', transparent => false)", @_);
 }
 
 sub new_database
@@ -116,10 +116,10 @@ sql("CREATE SCHEMA $_; SET search_path = $_;
 sql(for_all("INSERT INTO % VALUES (1, '2000-01-02'), (2, '2000-01-03'), (3, current_date - 50);
 	SELECT lake.mirror('%')") . $REFRESH);
 dump_to('untiered', qw(-n app -n shop));
-sql(for_all("SELECT lake.set_tiering('%', 'at', '90 days')") . $REFRESH);
+sql(for_all("SELECT lake.set_tiering('%', 'at', '90 days', transparent => false)") . $REFRESH);
 sql(for_all("SELECT lake.set_tiering('%', 'at', reset => '{keep_local,keep_lake}');
 	INSERT INTO % VALUES (6, '1999-01-01'), (7, current_date); CALL lake.refresh_mirrors('%');
-	DELETE FROM % WHERE id > 5; SELECT lake.set_tiering('%', 'at', '90 days')", 'keyed|parts'));
+	DELETE FROM % WHERE id > 5; SELECT lake.set_tiering('%', 'at', '90 days', transparent => false)", 'keyed|parts'));
 sql(for_all("INSERT INTO % VALUES (4, current_date), (5, '2000-01-01')"));
 my $DUMPED = '3 4 5|1 2 3 4 5';
 has_rows($DUMPED, 'the original');
@@ -194,7 +194,7 @@ all_return('SELECT v FROM %_lake WHERE id = 3', 8, 'a change before the triggers
 
 new_database();
 restore('whole', '--schema-only');
-sql(for_all("INSERT INTO % VALUES (8, '2000-01-01'); SELECT lake.set_tiering('%', 'at', '1 day')"));
+sql(for_all("INSERT INTO % VALUES (8, '2000-01-01'); SELECT lake.set_tiering('%', 'at', '1 day', transparent => false)"));
 sql($REFRESH);
 has_rows('|8', 'a database without the data has cold rows of its own');
 
@@ -272,7 +272,7 @@ start_over("SELECT lake.set_tiering('app.parts', 'at', reset => '{keep_local,kee
 dump_to('partition', '-t', 'app.parts_2005');
 like(restore('partition', '--clean'), qr/conflicts with a cold row/,
 	'the rows of an old partition become cold, and are not loaded again');
-sql("SELECT lake.set_tiering('app.parts', 'at', '90 days')");
+sql("SELECT lake.set_tiering('app.parts', 'at', '90 days', transparent => false)");
 resumes('old partition', '1 2 3 4 5 8');
 
 # ---- schemas, in place ----
@@ -326,7 +326,7 @@ foreach my $options ('--data-only', '--data-only --disable-triggers')
 # Only an eviction of row 3 separates "refreshed" from "evicted".
 start_over($REFRESH);
 dump_to('refreshed');
-sql(for_all("SELECT lake.set_tiering('%', 'at', '10 days')") . $REFRESH);
+sql(for_all("SELECT lake.set_tiering('%', 'at', '10 days', transparent => false)") . $REFRESH);
 dump_to('evicted');
 foreach my $case ([ 'whole', 'come from different backups' ], [ 'refreshed', 'source lacks rows' ])
 {
@@ -396,10 +396,10 @@ sql("CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
 	CREATE TABLE t AS SELECT 1 AS id, date '2000-01-01' AS at;
 	SELECT lake.mirror('t', 'files'); $REFRESH");
 like(messages("SELECT lake.$_"), qr/into an external catalog.*hosted/s, "$_ is refused")
-  foreach "set_tiering('t', 'at', '1 day')", "attach_mirror('t', 't_lake', 'at', '2001-01-01 UTC')";
+  foreach "set_tiering('t', 'at', '1 day', transparent => false)", "attach_mirror('t', 't_lake', 'at', '2001-01-01 UTC')";
 is(sql("SELECT FROM lake.drop_mirror('t'); DELETE FROM t;
 	CREATE TABLE archive USING iceberg WITH (server = 'lake') AS TABLE t_lake;
-	SELECT FROM lake.attach_mirror('t', 'archive', 'at', '2001-01-01 UTC');
+	SELECT FROM lake.attach_mirror('t', 'archive', 'at', '2001-01-01 UTC', transparent => false);
 	INSERT INTO t VALUES (2, current_date); $REFRESH SELECT id FROM archive ORDER BY id"),
 	"1\n2", 'its rows can be copied to a hosted archive');
 
@@ -409,7 +409,7 @@ sql("CREATE TABLE u AS TABLE archive; SELECT lake.mirror('u', 'lake'); $REFRESH"
 dump_to('plain_mirror');
 new_database();
 restore('plain_mirror');
-is(sql("$CLAIM SELECT FROM lake.set_tiering('u', 'at', '1 year'); CALL lake.refresh_mirrors('u');
+is(sql("$CLAIM SELECT FROM lake.set_tiering('u', 'at', '1 year', transparent => false); CALL lake.refresh_mirrors('u');
 	SELECT (SELECT count(*) FROM u), count(*) FROM u_lake"), '1|2', 'a restored mirror can be tiered');
 
 # ---- a base backup, recovered to a point before a mistaken policy ----
@@ -418,7 +418,7 @@ start_over($REFRESH . for_all("INSERT INTO % VALUES (8, '2000-01-01')"));
 $node->backup('base');
 my @metadata = split /\n/, sql('SELECT metadata_location FROM lake.iceberg_tables');
 sql("SELECT pg_create_restore_point('before');" . for_all('DELETE FROM %_lake WHERE id = 2')
-	  . for_all("SELECT lake.set_tiering('%', 'at', '10 days', '1 year')") . $REFRESH);
+	  . for_all("SELECT lake.set_tiering('%', 'at', '10 days', '1 year', transparent => false)") . $REFRESH);
 has_rows('4|3 4', 'a mistaken policy deletes cold rows');
 $node->stop;
 

@@ -568,7 +568,8 @@ change_transparency(const Mirror *mirror, Relation registry)
 				errmsg("transparent table \"%s\" must have a primary key",
 					   get_rel_name(mirror->source)),
 				was_transparent ?
-				errhint("To replace the key, drop and add it in one ALTER TABLE command.") : 0);
+				errhint("To replace the key, drop and add it in one ALTER TABLE command.") :
+				errhint("Add a primary key, or specify transparent => false to keep the cold rows only in the mirror."));
 	if (was_transparent == mirror_is_transparent(mirror))
 		return;
 	if (was_transparent && mirror->phase == MIRROR_ENDED && relation_exists(old->source))

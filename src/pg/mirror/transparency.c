@@ -310,13 +310,14 @@ transparency_check_new(const Mirror *mirror)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("table \"%s\" cannot be transparent because it belongs to an extension",
-					   get_rel_name(mirror->source)));
+					   get_rel_name(mirror->source)),
+				errhint("Specify transparent => false to keep the cold rows only in the mirror."));
 	if (!is_preloaded)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("transparent tiering requires lakefdw to be preloaded"),
 				errdetail("A session that has not loaded the library would see only the hot rows."),
-				errhint("Add lakefdw to shared_preload_libraries, here and on every standby."));
+				errhint("Add lakefdw to shared_preload_libraries, here and on every standby.  Or specify transparent => false to keep the cold rows only in the mirror."));
 }
 
 void

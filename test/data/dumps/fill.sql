@@ -64,7 +64,7 @@ INSERT INTO visits VALUES (1, '2000-01-01'), (2, '2999-01-01');
 CREATE TABLE readings (id int PRIMARY KEY, at date, value text);
 SELECT FROM lake.mirror('readings');
 SET client_min_messages = error;  -- It warns that the key covers only hot rows.
-SELECT FROM lake.set_tiering('readings', 'at', '1 year', '500 years');
+SELECT FROM lake.set_tiering('readings', 'at', '1 year', '500 years', transparent => false);
 SET client_min_messages = warning;
 INSERT INTO readings VALUES (1, '2000-01-01', 'cold'), (2, '2999-01-01', 'hot'), (3, '2999-01-01', 'hot');
 CALL lake.refresh_mirrors();

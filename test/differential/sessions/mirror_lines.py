@@ -47,7 +47,7 @@ class MirrorLines:
             yield short_retention("m_lake")
         yield f"a source: {self.insert('m', 6)}"
         if self.server == "hosted" and self.random.random() < 0.9:
-            yield f"a migrate: SELECT lake.set_tiering('m', 'at', keep_local => '{self.choice(*KEEP_LOCAL)} days')"
+            yield f"a migrate: SELECT lake.set_tiering('m', 'at', keep_local => '{self.choice(*KEEP_LOCAL)} days', transparent => false)"
         if self.random.random() < 0.6:
             yield "a maintain: CALL lake.refresh_mirrors()"
 
@@ -94,7 +94,7 @@ class MirrorLines:
         unit = self.choice(*5 * [" days"], "", "m", " days ago")
         local, lake = f", keep_local => '{self.choice(*KEEP_LOCAL)}{unit}'", f", keep_lake => '{KEPT_DAYS}{unit}'"
         local_only, none = local + ", reset => '{keep_lake}'", ", reset => '{keep_local,keep_lake}'"
-        return "migrate", f"SELECT lake.set_tiering('m', 'at'{self.choice(none, local, local_only, local + lake)})"
+        return "migrate", f"SELECT lake.set_tiering('m', 'at'{self.choice(none, local, local_only, local + lake)}, transparent => false)"
 
     def swap(self, _):
         return "migrate", "CALL swap_source()"

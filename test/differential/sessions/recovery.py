@@ -175,7 +175,7 @@ class Case:
         self.apply(FIRST_ROWS)
         self.run(f"SELECT lake.mirror('t', '{'hosted' if self.is_tiered else 'file'}')")
         if self.is_tiered:
-            self.run("SELECT lake.set_tiering('t', 'at', '9 days')")
+            self.run("SELECT lake.set_tiering('t', 'at', '9 days', transparent => false)")
         self.refresh()
         if self.is_tiered and self.run("SELECT id FROM t") != [("3",)]:
             raise twins.Failure("the old rows have not become cold", self.name)

@@ -11,10 +11,10 @@ setup
 	CREATE TABLE keyless AS TABLE t;
 	INSERT INTO p TABLE t;
 	SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.mirror(r, 'lake');
-	SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_tiering(r, 'at');
+	SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_tiering(r, 'at', transparent => false);
 }
 setup { CALL lake.refresh_mirrors(); }
-setup { SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_tiering(r, 'at', '1 day'); }
+setup { SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_tiering(r, 'at', '1 day', transparent => false); }
 
 teardown
 {
@@ -37,7 +37,7 @@ step mirror_u
 	INSERT INTO u VALUES (1, '2000-01-01');
 	SELECT lake.mirror('u', 'lake');
 }
-step tier_u			{ SELECT FROM lake.set_tiering('u', 'at', '1 day'); }
+step tier_u			{ SELECT FROM lake.set_tiering('u', 'at', '1 day', transparent => false); }
 step move_u			{ CALL lake.refresh_mirrors('u'); }
 step create_l
 {
@@ -46,14 +46,14 @@ step create_l
 	CREATE TABLE l1 PARTITION OF l_all FOR VALUES IN (1);
 	INSERT INTO l VALUES (1, '2000-01-01');
 	CREATE TABLE l2 AS SELECT 2 AS tenant, at FROM l;
-	SELECT lake.mirror('l', 'lake'), lake.set_tiering('l', 'at', '1 day');
+	SELECT lake.mirror('l', 'lake'), lake.set_tiering('l', 'at', '1 day', transparent => false);
 }
 step at_search		{ SET lakefdw.injection_point = 'mirror-search'; }
 step move_l			{ CALL lake.refresh_mirrors('l'); }
 step create_d
 {
 	CREATE TABLE d (id int PRIMARY KEY INITIALLY DEFERRED, at date);
-	SELECT lake.mirror('d', 'lake'), lake.set_tiering('d', 'at', '1 day');
+	SELECT lake.mirror('d', 'lake'), lake.set_tiering('d', 'at', '1 day', transparent => false);
 	INSERT INTO d VALUES (1, '2000-01-01');
 }
 step move_d			{ CALL lake.refresh_mirrors('d'); }
@@ -96,7 +96,7 @@ step rename_old		{ ALTER TABLE old RENAME TO u; }
 step rename_keyless	{ ALTER TABLE keyless RENAME TO u; }
 step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
 step untier_p		{ SELECT FROM lake.stop_tiering('p'); }
-step tier_p			{ SELECT FROM lake.set_tiering('p', 'at'); }
+step tier_p			{ SELECT FROM lake.set_tiering('p', 'at', transparent => false); }
 step reparent_old
 {
 	CREATE TABLE u (LIKE p) PARTITION BY RANGE (at);

@@ -11,7 +11,7 @@ setup
 	CREATE TABLE t0 PARTITION OF t FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
 	CREATE TABLE t1 PARTITION OF t FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
 	INSERT INTO t VALUES ('2000-01-01', 1, NULL);
-	SELECT FROM lake.mirror('t', 'hosted') m, lake.set_tiering(m, 'at');
+	SELECT FROM lake.mirror('t', 'hosted') m, lake.set_tiering(m, 'at', transparent => false);
 }
 setup { DROP TABLE t0; }
 

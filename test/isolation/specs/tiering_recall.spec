@@ -7,7 +7,7 @@ setup
 	CREATE TYPE mood AS ENUM ('sad');
 	CREATE TABLE t (id int PRIMARY KEY, at date, mood mood DEFAULT 'sad');
 	INSERT INTO t VALUES (1, '2000-01-01'), (2, '2000-01-02'), (4, '2999-01-01');
-	SELECT FROM lake.mirror('t', 'lake') m, lake.set_tiering(m, 'at', '1 day');
+	SELECT FROM lake.mirror('t', 'lake') m, lake.set_tiering(m, 'at', '1 day', transparent => false);
 }
 setup { CALL lake.refresh_mirrors(); }
 
@@ -21,8 +21,8 @@ teardown
 
 session mover
 step recall			{ BEGIN; SELECT FROM lake.stop_tiering('t'); }
-step tier_again		{ ALTER TABLE t ADD due date; SELECT FROM lake.set_tiering('t', 'due'); }
-step set_policy		{ SELECT FROM lake.set_tiering('t', 'at', '1 day'); }
+step tier_again		{ ALTER TABLE t ADD due date; SELECT FROM lake.set_tiering('t', 'due', transparent => false); }
+step set_policy		{ SELECT FROM lake.set_tiering('t', 'at', '1 day', transparent => false); }
 step relabel		{ BEGIN; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'; }
 step add_column		{ ALTER TABLE t ADD n int; }
 step update_cold	{ BEGIN; UPDATE t_lake SET n = 1 WHERE id = 1; }

@@ -334,10 +334,10 @@ take_target(Oid target, Oid source)
 
 /*
  * Makes a detached mirror the tiered mirror of a source, and creates the queue and the triggers.
- * The limits of a former policy remain.
+ * The limits of a former policy remain, and so does its transparency if "transparent" is null.
  */
 static void
-register_source(Mirror *mirror, Oid source, const char *column)
+register_source(Mirror *mirror, Oid source, const char *column, NullableDatum transparent)
 {
 	const char *difference = mirror_find_difference(mirror->target, source, true);
 
@@ -347,6 +347,7 @@ register_source(Mirror *mirror, Oid source, const char *column)
 	if (difference != NULL)
 		refuse(mirror, difference,
 			   _("Alter one of the tables so that they match.  Before you alter a mirror that has a source, call lake.drop_mirror()."));
+	tiering_choose_transparency(mirror, transparent, mirror->tiering_column == NULL);
 	tiering_set_policy(mirror, column, mirror->keep_local, mirror->keep_lake, mirror->time_zone);
 	mirror_check_tiering_key(mirror, false);
 	if (mirror->is_transparent)
@@ -458,6 +459,7 @@ store_state(const Mirror *mirror, MirrorState state, Timestamp boundary)
 Datum
 lakefdw_attach_mirror(PG_FUNCTION_ARGS)
 {
+	NullableDatum transparent = PG_NARGS() > 4 ? fcinfo->args[4] : (NullableDatum) {.isnull = true};
 	Mirror	   *mirror;
 	MirrorState former;
 	Boundary	boundary;
@@ -473,7 +475,7 @@ lakefdw_attach_mirror(PG_FUNCTION_ARGS)
 	mirror_lock_own_table(PG_GETARG_OID(0), AccessExclusiveLock);
 	ddl_protect_main("alter the source of", get_rel_name(PG_GETARG_OID(1)));
 	mirror = take_target(PG_GETARG_OID(1), PG_GETARG_OID(0));
-	register_source(mirror, PG_GETARG_OID(0), NameStr(*PG_GETARG_NAME(2)));
+	register_source(mirror, PG_GETARG_OID(0), NameStr(*PG_GETARG_NAME(2)), transparent);
 
 	former = mirror_state_read(mirror->target, NULL);
 	boundary = boundary_of(mirror, &former);

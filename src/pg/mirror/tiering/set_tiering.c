@@ -24,6 +24,7 @@
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/recall.h"
 #include "pg/mirror/tiering/set_tiering.h"
+#include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/tiering/tiering_choice.h"
 #include "pg/mirror/transparency.h"
 #include "pg/transaction/metadata_change.h"
@@ -335,24 +336,19 @@ change_policy(FunctionCallInfo fcinfo, Mirror *mirror)
 					   policy.time_zone);
 }
 
-/*
- * Applies the argument "transparent" to a policy.  is_first says that rows will now begin to move.
- */
-static void
-choose_transparency(FunctionCallInfo fcinfo, Mirror *mirror, bool is_first)
+void
+tiering_choose_transparency(Mirror *mirror, NullableDatum choice, bool is_new)
 {
-	bool		was_transparent = mirror->is_transparent;
-
-	if (!PG_ARGISNULL(ARG_TRANSPARENT))
-		mirror->is_transparent = PG_GETARG_BOOL(ARG_TRANSPARENT);
-	else if (is_first && !was_transparent)
-		tiering_require_choice(mirror->source);
-	if (!mirror->is_transparent || was_transparent)
-		return;
-	transparency_check_new(mirror);
-	ereport(NOTICE,
-			errmsg("statements that might need cold rows of table \"%s\" will fail while the lake is unreachable",
-				   get_rel_name(mirror->source)));
+	if (!choice.isnull)
+		mirror->is_transparent = DatumGetBool(choice.value);
+	else if (is_new && subscription_feed(mirror->source).state != FEED_NONE)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("argument \"transparent\" is required for subscribed table \"%s\"",
+					   get_rel_name(mirror->source)),
+				errhint("Specify transparent => true to keep all rows under the table's name, or transparent => false to keep the cold rows only in the mirror."));
+	else if (is_new)
+		mirror->is_transparent = true;
 }
 
 /* Moves the cold rows of a mirrored table back, and returns their number. */
@@ -370,6 +366,7 @@ store_policy(FunctionCallInfo fcinfo)
 {
 	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()", refresh_lock);
 	bool		was_tiered = mirror->tiering_column != NULL;
+	bool		was_transparent = mirror->is_transparent;
 	bool		is_first = mirror->keep_local == NULL && !PG_ARGISNULL(ARG_KEEP_LOCAL) &&
 		!mirror_has_cold_rows(mirror);
 	MirrorState state;
@@ -377,7 +374,6 @@ store_policy(FunctionCallInfo fcinfo)
 
 	mirror = finish_restore(mirror);
 	change_policy(fcinfo, mirror);
-	choose_transparency(fcinfo, mirror, is_first);
 	if (mirror->keep_local != NULL)
 		audit_access(mirror->source, ACL_DELETE);
 	if (mirror->keep_lake != NULL)
@@ -386,6 +382,9 @@ store_policy(FunctionCallInfo fcinfo)
 		mirror_check_tiering_key(mirror, false);
 	if (mirror->keep_local != NULL || !was_tiered)
 		eviction_check(mirror);
+	tiering_choose_transparency(mirror, fcinfo->args[ARG_TRANSPARENT], !was_tiered);
+	if (mirror->is_transparent && !was_transparent)
+		transparency_check_new(mirror);
 	/* Counting can be slow, so it precedes the locks that block writers. */
 	rows = eviction_forecast(mirror);
 	if (!was_tiered)
@@ -398,6 +397,10 @@ store_policy(FunctionCallInfo fcinfo)
 
 	/* Only now is the source locked against getting a parent. */
 	transparency_check_parents(mirror->source);
+	if (mirror->is_transparent && !was_transparent)
+		ereport(NOTICE,
+				errmsg("statements that might need cold rows of table \"%s\" will fail while the lake is unreachable",
+					   get_rel_name(mirror->source)));
 	if (is_first)
 		tiering_warn_of_constraints(mirror->source);
 	state = mirror_state_read(mirror->target, NULL);

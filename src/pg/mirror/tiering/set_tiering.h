@@ -14,4 +14,11 @@
 extern void tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,
 							   const Interval *keep_lake, const char *time_zone);
 
+/*
+ * Applies the argument "transparent" to *mirror, without storing it.  If that is null, a new policy
+ * is transparent, and an existing one stays as it is.  Raises 22023 if it is null for a new policy
+ * of a subscribed table, which is as likely to be an archive as a copy.
+ */
+extern void tiering_choose_transparency(Mirror *mirror, NullableDatum choice, bool is_new);
+
 #endif							/* LAKE_SET_TIERING_H */

@@ -5,12 +5,6 @@
 #define LAKE_TIERING_CHOICE_H
 
 /*
- * Raises 22023 if a locked table has views or row-level security, which would lose the cold rows
- * unless it is transparent.
- */
-extern void tiering_require_choice(Oid source);
-
-/*
  * Sends a warning for each key and foreign key of a locked table or of one of its partitions, since
  * they cover only hot rows.
  */
