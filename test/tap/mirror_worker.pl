@@ -91,6 +91,17 @@ query('SELECT pg_advisory_unlock_all()');
 catches_up('t');
 is(stored('t'), '4|12', 'and completes the refresh afterward');
 
+# The files are uploaded during the commit.
+query("SELECT pg_advisory_lock(hashtext('before-put')); ALTER SYSTEM SET lakefdw.injection_point = 'before-put';
+	ALTER SYSTEM SET lakefdw.maintenance_lock_timeout = '1h'; SELECT pg_reload_conf()");
+ok(poll('a stalled commit', sub {
+		query('UPDATE t SET v = 0 WHERE id = 1');
+		return query("SELECT count(*) FROM $stalled") == 1;
+	}), 'the worker stalls in its commit');
+is(query("SET lock_timeout = '1min'; BEGIN; LOCK t; COMMIT; RESET lock_timeout"), '', 'and yields there too');
+query('ALTER SYSTEM RESET ALL; SELECT pg_reload_conf(), pg_advisory_unlock_all()');
+catches_up('t');
+
 my $locker = open_session($node, 'BEGIN; LOCK t;');
 ok(await_pass(), 'a locked source does not stop the others');
 do_sql($locker, 'COMMIT;');

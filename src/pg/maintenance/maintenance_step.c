@@ -35,6 +35,7 @@
 #include "pg/maintenance/maintenance_step.h"
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
+#include "pg/transaction/external_commit.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -77,10 +78,19 @@ cancel_step(void)
 void
 maintenance_step_interrupt(void)
 {
-	if (!is_interruptible || is_interrupted)
+	if (!is_interruptible || is_interrupted || external_commit_has_begun())
 		return;
 	is_interrupted = true;
 	cancel_step();
+}
+
+/* Makes maintenance_step_interrupt() do nothing, and withdraws a cancel that it has left. */
+static void
+end_interruptions(void)
+{
+	is_interruptible = false;
+	if (is_interrupted)
+		QueryCancelPending = false;
 }
 
 static void
@@ -124,6 +134,9 @@ restore_user(XactEvent event, void *arg)
 	if (!OidIsValid(caller.user) ||
 		(event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT))
 		return;
+
+	/* A cancel that came too late must not make a commit look like a failure. */
+	end_interruptions();
 	identity_restore(&caller);
 	caller.user = InvalidOid;
 }
@@ -171,7 +184,6 @@ call_function(void *arg)
 	MemoryContextSwitchTo(CurTransactionContext);
 	is_interruptible = true;
 	step->function(step->arg);
-	is_interruptible = false;
 	CHECK_FOR_INTERRUPTS();
 	identity_check_temporary_objects(start);
 }
@@ -210,18 +222,20 @@ maintenance_step(StepObject object, int patience, void (*function) (void *arg), 
 	LockSharedObject(AuthIdRelationId, object.owner, STEP_OWNER_SUBID, AccessShareLock);
 	set_limits(patience);
 	error = lake_try_all(call_function, &step);
-	is_interruptible = false;
+	if (error != NULL)
+		end_interruptions();
 	progress_throttle(false);
-	if (error != NULL && is_interrupted)
-	{
-		QueryCancelPending = false;
-		error->sqlerrcode = ERRCODE_LOCK_NOT_AVAILABLE;
-		error->message = pstrdup("canceled because another session was waiting for a lock");
-	}
+
+	/* The commit remains interruptible, because it uploads the files. */
 	if (error == NULL)
 		error = try_commit();
 	else
 		SPI_rollback();
+	if (error != NULL && is_interrupted)
+	{
+		error->sqlerrcode = ERRCODE_LOCK_NOT_AVAILABLE;
+		error->message = pstrdup("canceled because another session was waiting for a lock");
+	}
 	set_limits(0);
 	if (is_timed_out)
 		QueryCancelPending = false;

@@ -44,8 +44,8 @@ extern int	maintenance_step_limit(void);
 extern bool maintenance_step_timed_out(void);
 
 /*
- * Makes the running step fail with 55P03, unless it is committing.  Can be
- * called from a signal handler.
+ * Makes the running step fail with 55P03, unless it has sent a commit to an external catalog.  Can
+ * be called from a signal handler.
  */
 extern void maintenance_step_interrupt(void);
 

@@ -445,6 +445,12 @@ external_commit(const ExternalChange *changes, int count)
 
 /* ---- the rest of the transaction ---- */
 
+bool
+external_commit_has_begun(void)
+{
+	return committed_table != NULL || open_attempt != NULL;
+}
+
 void
 external_commit_check_failure(void)
 {

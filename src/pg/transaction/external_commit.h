@@ -37,6 +37,9 @@ typedef struct ExternalChange
  */
 extern CommitResult external_commit(const ExternalChange *changes, int count);
 
+/* May an external catalog have a commit of this transaction?  A signal handler can call this. */
+extern bool external_commit_has_begun(void);
+
 /*
  * Call this in PG_CATCH when committing has failed.  Returns unless a rejected
  * attempt could still take effect.  In that case, raises 08007, or rethrows a
