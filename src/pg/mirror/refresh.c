@@ -39,6 +39,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -63,8 +64,7 @@ typedef struct Refresh
 Mirror *
 refresh_lock_target(Oid target)
 {
-	LockRelationOid(target, RowExclusiveLock);
-	LockDatabaseObject(ForeignTableRelationId, target, 0, ExclusiveLock);
+	lock_relation_and_object(target, RowExclusiveLock, ForeignTableRelationId);
 	return mirror_get(target);
 }
 

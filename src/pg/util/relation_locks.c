@@ -5,6 +5,9 @@
 
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
+#include "utils/inval.h"
+#include "utils/timestamp.h"
 
 #include "pg/util/compat.h"
 #include "pg/util/relation_locks.h"
@@ -27,9 +30,23 @@ try_lock_relations(const List *relids)
 	return InvalidOid;
 }
 
+/*
+ * Raises 55P03 if lock_timeout has passed since a series of waits began.  The server applies it
+ * only to each wait, and all of them can be short.
+ */
+static void
+check_lock_timeout(TimestampTz start)
+{
+	if (LockTimeout > 0 && TimestampDifferenceExceeds(start, GetCurrentTimestamp(), LockTimeout))
+		ereport(ERROR,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg("canceling statement due to lock timeout"));
+}
+
 void
 lock_relations_together(const List *relids)
 {
+	TimestampTz start = GetCurrentTimestamp();
 	Oid			busy = try_lock_relations(relids);
 
 	while (OidIsValid(busy))
@@ -37,9 +54,33 @@ lock_relations_together(const List *relids)
 		Oid			awaited = busy;
 
 		CHECK_FOR_INTERRUPTS();
+		check_lock_timeout(start);
 		LockRelationOid(awaited, AccessExclusiveLock);
 		busy = try_lock_relations(relids);
 		if (OidIsValid(busy))
 			UnlockRelationOid(awaited, AccessExclusiveLock);
 	}
+}
+
+void
+lock_relation_and_object(Oid relid, LOCKMODE mode, Oid class_id)
+{
+	TimestampTz start = GetCurrentTimestamp();
+	LOCKTAG		object;
+
+	SET_LOCKTAG_OBJECT(object, MyDatabaseId, class_id, relid, 0);
+	for (;;)
+	{
+		LockRelationOid(relid, mode);
+		if (LockAcquire(&object, ExclusiveLock, false, true) != LOCKACQUIRE_NOT_AVAIL)
+			break;
+		UnlockRelationOid(relid, mode);
+		LockDatabaseObject(class_id, relid, 0, ExclusiveLock);
+		if (ConditionalLockRelationOid(relid, mode))
+			break;
+		UnlockDatabaseObject(class_id, relid, 0, ExclusiveLock);
+		CHECK_FOR_INTERRUPTS();
+		check_lock_timeout(start);
+	}
+	AcceptInvalidationMessages();
 }

@@ -273,14 +273,21 @@ finish_restore(Mirror *mirror)
 static Mirror *
 lock_argument(FunctionCallInfo fcinfo, const char *function, Mirror *(*lock) (Oid target))
 {
-	Mirror	   *mirror;
-
 	change_check_command(function);
 	arguments_require(fcinfo, 1);
-	do
-		mirror = lock(mirror_of_argument(PG_GETARG_OID(ARG_SOURCE))->target);
-	while (mirror == NULL);
-	return mirror;
+	for (;;)
+	{
+		Oid			relid = PG_GETARG_OID(ARG_SOURCE);
+		Oid			target = mirror_of_argument(relid)->target;
+
+		/*
+		 * Wait without a lock on the table, since the call that we wait for
+		 * may yet lock it exclusively.  So its owner must be checked again.
+		 */
+		UnlockRelationOid(relid, AccessShareLock);
+		if (lock(target) != NULL && mirror_of_argument(relid)->target == target)
+			return mirror_get(target);
+	}
 }
 
 /* Clears the parts of a policy that the argument "reset" names.  Returns their number. */
