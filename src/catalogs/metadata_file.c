@@ -122,12 +122,18 @@ metadata_file_can_rebuild(LakeArena *arena, const LakeTable *later, const char *
 		strncmp(strchr(name, '-') + 1, fingerprint_text(arena, later, commits), 8) == 0;
 }
 
+LakeBytes
+metadata_file_derive(LakeArena *arena, const LakeTable *later, const char *location)
+{
+	return metadata_rewind(arena, later,
+						   version_of(later->metadata_location) - version_of(location));
+}
+
 void
 metadata_file_rebuild(LakeArena *arena, ObjectStore *store, const LakeTable *later,
 					  const char *location)
 {
-	LakeBytes	text = metadata_rewind(arena, later,
-									   version_of(later->metadata_location) - version_of(location));
+	LakeBytes	text = metadata_file_derive(arena, later, location);
 	LakeBuffer	packed;
 	StoreError	error;
 	PutResult	result;

@@ -30,6 +30,10 @@ extern void metadata_file_prepare(Catalog *catalog, LakeArena *arena, TableCommi
 extern bool metadata_file_can_rebuild(LakeArena *arena, const LakeTable *later,
 									  const char *location);
 
+/* If so, returns that file's uncompressed text. */
+extern LakeBytes metadata_file_derive(LakeArena *arena, const LakeTable *later,
+									  const char *location);
+
 /* If so, writes that file again, atomically and durably.  Throws the store's errors. */
 extern void metadata_file_rebuild(LakeArena *arena, ObjectStore *store, const LakeTable *later,
 								  const char *location);

@@ -172,6 +172,22 @@ $node->wait_for_catchup($standby);
 append('s', 1);
 cmp_ok(versions('s'), '<=', $LIMIT, '... until it has caught up');
 
+# The primary knows nothing of a disconnected standby that has no slot.
+my $state = "SELECT count(*), (SELECT count(*) FROM lake.snapshots('s')) FROM s";
+$node->wait_for_catchup($standby);
+my $replayed = $standby->safe_psql('postgres', $state);
+my $version = metadata_location($standby, 's') =~ s/^file://r;
+$standby->safe_psql('postgres', "ALTER SYSTEM SET primary_conninfo = ''; SELECT pg_reload_conf()");
+wait_until($node, 'count(*) = 0 FROM pg_stat_replication');
+append('s', 20);
+ok(!-e $version, 'the version of a disconnected standby is deleted');
+is($standby->safe_psql('postgres', $state), $replayed, '... but the standby derives it from a later one');
+is($standby->safe_psql('postgres', "SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0;
+	SET min_parallel_table_scan_size = 0; $state"), $replayed, '... also for a parallel query');
+ok(!-e $version, '... without writing it');
+$standby->safe_psql('postgres', 'ALTER SYSTEM RESET primary_conninfo; SELECT pg_reload_conf()');
+$node->wait_for_catchup($standby);
+
 my $before = versions('s');
 $standby->promote;
 $standby->safe_psql('postgres', 'INSERT INTO s VALUES (1);' x 10);

@@ -10,11 +10,13 @@
 
 #include <limits.h>
 
+#include "access/xlog.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
 #include "base/cache.h"
 #include "pg/catalog/confinement.h"
+#include "pg/catalog/lost_metadata.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/upload_batch.h"
 #include "pg/util/runtime_pg.h"
@@ -63,7 +65,10 @@ metadata_cache_open(ObjectStore *store, const TableHandle *handle,
 
 	upload_batch_prepare_read(handle->location);
 	confinement_apply(store, location_parent(lake_current_arena(), handle->location));
-	table = format_open_cached(lake_arena_of(holder), store, handle);
+	if (RecoveryInProgress())
+		table = lost_metadata_open(lake_arena_of(holder), store, handle);
+	else
+		table = format_open_cached(lake_arena_of(holder), store, handle);
 	format_evict_superseded(metadata_cache(), table);
 	return table;
 }

@@ -19,6 +19,7 @@
 #include "io/location.h"
 #include "pg/catalog/confinement.h"
 #include "pg/catalog/hosted_catalog.h"
+#include "pg/catalog/lost_metadata.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/repair.h"
@@ -38,35 +39,6 @@ typedef struct Repair
 	Oid			server;
 	const CatalogEntry *entry;
 } Repair;
-
-/*
- * Rebuilds a lost metadata file from a later version in its directory.  Returns false if no file
- * there leads back to it.
- */
-static bool
-rebuild_file(ObjectStore *store, const char *directory, const char *lost)
-{
-	MetadataListing listing = format_list_metadata(lake_format(), lake_current_arena(), store,
-												   directory);
-	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake later version",
-												  ALLOCSET_SMALL_SIZES);
-	int64		version = strtoi64(location_name(lost), NULL, 10);
-	bool		is_rebuilt = false;
-
-	for (size_t i = 0; i < listing.count && !is_rebuilt; i++)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(scratch);
-		const LakeTable *later = listing.files[i].version <= version ? NULL :
-			metadata_open_if_valid(store, listing.files[i].location);
-
-		is_rebuilt = later != NULL && metadata_file_can_rebuild(lake_current_arena(), later, lost);
-		if (is_rebuilt)
-			metadata_file_rebuild(lake_current_arena(), store, later, lost);
-		MemoryContextSwitchTo(caller);
-		MemoryContextReset(scratch);
-	}
-	return is_rebuilt;
-}
 
 /*
  * Raises 58P01 if the manifest list of a table's current snapshot is missing.  Cleanup deletes the
@@ -116,11 +88,13 @@ repair_table(void *arg)
 	}
 	store = lake_writing_store(repair->server, GetUserId());
 	confinement_apply(store, directory);
-	if (!rebuild_file(store, directory, location))
+	table = lost_metadata_find_later(store, location);
+	if (table == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("metadata file \"%s\" does not exist, and no later one has its version",
 					   name_from_lake(location)));
+	metadata_file_rebuild(arena, store, table, location);
 	table = format_open_file(lake_format(), arena, store, location);
 	if (table->current_snapshot != NULL)
 		table_check_snapshot(arena, store, table, table->current_snapshot, NULL);
