@@ -195,7 +195,12 @@ END $$;
 SELECT pg_temp.pushed_filter('SELECT id FROM events') ~ 'tenant = 1';
 RESET ROLE;
 GRANT SELECT ON events_lake TO regress_transparent_tenant;
+-- A new owner needs the access to the server that the former one had.
+CREATE USER MAPPING FOR CURRENT_USER SERVER transparent;
+ALTER TABLE events OWNER TO regress_transparent_owner;
 GRANT USAGE ON FOREIGN SERVER transparent TO regress_transparent_owner;
+ALTER TABLE events OWNER TO regress_transparent_owner;
+CREATE USER MAPPING FOR regress_transparent_owner SERVER transparent;
 ALTER TABLE events OWNER TO regress_transparent_owner, FORCE ROW LEVEL SECURITY;
 SET ROLE regress_transparent_owner;
 SELECT count(*) FROM events;

@@ -9,7 +9,11 @@
 #include "access/xact.h"
 #include "catalog/heap.h"
 #include "commands/tablecmds.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -27,6 +31,7 @@
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
+#include "pg/util/compat_privilege.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
 
@@ -201,6 +206,44 @@ partitions_changed(const Command *command)
 
 /* ---- altered tables ---- */
 
+/* Does a server have a user mapping that applies to a role? */
+static bool
+has_user_mapping(Oid role, Oid server)
+{
+	return SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(role),
+								 ObjectIdGetDatum(server)) ||
+		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(InvalidOid),
+							  ObjectIdGetDatum(server));
+}
+
+/*
+ * Raises 42501 if a new owner of a transparent table could not use its server.  Every role's
+ * queries read the cold rows with the owner's privileges and user mapping, so they would all fail.
+ */
+static void
+check_new_owner(const Mirror *mirror, Oid owner)
+{
+	const ForeignServer *server = GetForeignServer(GetForeignTable(mirror->target)->serverid);
+	const char *role = GetUserNameFromId(owner, false);
+	const char *remedy = NULL;
+
+	if (compat_server_usage_aclcheck(server->serverid, owner) != ACLCHECK_OK)
+		remedy = psprintf("GRANT USAGE ON FOREIGN SERVER %s TO %s",
+						  quote_identifier(server->servername), quote_identifier(role));
+	else if (has_user_mapping(mirror->owner, server->serverid) &&
+			 !has_user_mapping(owner, server->serverid))
+		remedy = psprintf("CREATE USER MAPPING FOR %s SERVER %s",
+						  quote_identifier(role), quote_identifier(server->servername));
+	if (remedy != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("role \"%s\" cannot own transparent table \"%s\"",
+					   role, get_rel_name(mirror->source)),
+				errdetail("Cold rows are read with the owner's access to server \"%s\".",
+						  server->servername),
+				errhint("First give it that access with %s.", remedy));
+}
+
 /*
  * Follows a change of the locked source's owner or row-level security since the command id "start".
  * The foreign table gets the new owner, and loses its statistics if row-level security has been
@@ -234,6 +277,8 @@ follow_privileges(Mirror *mirror, CommandId start)
 	 */
 	if (mirror->owner == before->relowner && mirror->owner != after->relowner)
 	{
+		if (mirror_is_transparent(mirror))
+			check_new_owner(mirror, after->relowner);
 		mirror->owner = after->relowner;
 		ATExecChangeOwner(mirror->target, mirror->owner, true, AccessExclusiveLock);
 		CommandCounterIncrement();
