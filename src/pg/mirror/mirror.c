@@ -32,6 +32,7 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/missing_key.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_backend.h"
 #include "pg/util/extension_objects.h"
@@ -558,18 +559,7 @@ change_transparency(const Mirror *mirror, Relation registry)
 	const Mirror *old = find_registered(mirror->target, false);
 	bool		was_transparent = old != NULL && mirror_is_transparent(old);
 
-	/*
-	 * Exempt a mirror that is being restored, since a dump can create the key
-	 * after the trigger.
-	 */
-	if (mirror_is_transparent(mirror) && !mirror->has_key && mirror->phase == MIRROR_TIERED)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("transparent table \"%s\" must have a primary key",
-					   get_rel_name(mirror->source)),
-				was_transparent ?
-				errhint("To replace the key, drop and add it in one ALTER TABLE command.") :
-				errhint("Add a primary key, or specify transparent => false to keep the cold rows only in the mirror."));
+	missing_key_check(mirror, old);
 	if (was_transparent == mirror_is_transparent(mirror))
 		return;
 	if (was_transparent && mirror->phase == MIRROR_ENDED && relation_exists(old->source))

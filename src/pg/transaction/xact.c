@@ -87,6 +87,8 @@ typedef struct Commits
 static CommitStats *retried = NULL;
 static instr_time retried_since;
 
+void		(*xact_check_hook) (void) = NULL;
+
 /* The argument of xact_init() */
 static void (*before_end_hook) (int64 time_ms);
 
@@ -562,6 +564,9 @@ count_commits(void)
 static void
 end_transaction(XactEvent event, void *arg)
 {
+	if (xact_check_hook != NULL &&
+		(event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE))
+		xact_check_hook();
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:

@@ -11,6 +11,12 @@
  */
 extern void xact_init(void (*before_end) (int64 time_ms));
 
+/*
+ * Unless NULL, this is called before a transaction commits or is prepared, and can raise an error.
+ * Unlike a transaction callback, it precedes any commit to an external catalog.
+ */
+extern void (*xact_check_hook) (void);
+
 /* Keeps our commit ahead of those of other wrappers.  Call after each statement. */
 extern void xact_end_statement(void);
 
