@@ -66,7 +66,7 @@ sub resumes
 sub attach_sql
 {
 	return for_all("SELECT lake.attach_mirror('%', mirror, 'at',
-			coalesce(tiering_boundary, (SELECT min(at) FROM % WHERE id <> 5)))
+			coalesce(tiering_boundary, (SELECT min(at) FROM % WHERE id <> 5)), transparent => false)
 		FROM lake.mirrors WHERE mirror = '%_lake'::regclass AND state = 'detached';
 		SELECT lake.set_tiering('%', 'at', '90 days', transparent => false)", @_);
 }

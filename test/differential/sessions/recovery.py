@@ -89,7 +89,7 @@ COMMANDS = {
     "compact": Action(COMPACT.format(t="t_lake")),
     "expire": Action(EXPIRE.format(t="t_lake")),
     "maintain": Action("CALL lake.maintain('t_lake')"),
-    "stop_moving": Action("SELECT lake.set_tiering('t', 'at', reset => '{keep_local,keep_lake}')"),
+    "stop_moving": Action("SELECT lake.set_tiering('t', 'at', reset => '{keep_local,keep_lake}', transparent => false)"),
     "move_back": Action("SELECT lake.stop_tiering('t')"),
     "drop_mirror": Action("SELECT lake.drop_mirror('t')"),
     "drop_source": Action("DROP TABLE t"),

@@ -103,7 +103,7 @@ step reparent_old
 	ALTER TABLE p DETACH PARTITION old;
 	ALTER TABLE u ATTACH PARTITION old FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
 	SELECT FROM lake.mirror('u', 'lake');
-	SELECT FROM lake.set_tiering('u', 'at', reset => ARRAY['keep_local']);
+	SELECT FROM lake.set_tiering('u', 'at', reset => ARRAY['keep_local'], transparent => false);
 }
 step change_key		{ ALTER TABLE p DROP CONSTRAINT p_pkey, ADD PRIMARY KEY (id, at, n); }
 step commit			{ COMMIT; }
