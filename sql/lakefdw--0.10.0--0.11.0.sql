@@ -66,31 +66,6 @@ INSERT INTO lake_private.restored_places
      EXISTS (SELECT FROM pg_options_to_table(s.srvoptions)
              WHERE option_name = 'catalog' AND option_value <> 'hosted'));
 
--- Protect the new tables like the other private ones, and undo any default privileges.
-DO $$
-DECLARE
-  rel pg_catalog.regclass;
-  grantee pg_catalog.text;
-BEGIN
-  FOREACH rel IN ARRAY '{lake_private.restored_places,lake_private.created_tables}'::regclass[]
-  LOOP
-    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
-      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
-    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON %s
-      FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_discard_row()', rel);
-    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
-      ENABLE REPLICA TRIGGER discard_row', rel);
-    FOR grantee IN
-      SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-      FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
-      WHERE c.oid = rel AND a.grantee <> c.relowner
-    LOOP
-      EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
-    END LOOP;
-  END LOOP;
-END
-$$;
-
 CREATE FUNCTION lake.recover_table(rel regclass, OUT snapshot_id bigint,
     OUT committed_at timestamptz)
   AS 'MODULE_PATHNAME', 'lakefdw_recover_table'
@@ -140,13 +115,53 @@ COMMENT ON TABLE lake_private.seen_columns IS
   'internal: the lake columns that each foreign table shows or leaves out';
 CREATE INDEX seen_columns_relid ON lake_private.seen_columns (relid);
 
+-- The fingerprints of a key are divided into pages.  "last" is the highest that a page can hold.
+CREATE TABLE lake_private.key_summaries (
+  target oid,
+  signature bigint,
+  last bigint,
+  fingerprints bytea NOT NULL,
+  PRIMARY KEY (target, signature, last)
+);
+COMMENT ON TABLE lake_private.key_summaries IS
+  'internal: fingerprints of the keys of the old rows of transparent tables';
+
+CREATE TABLE lake_private.cold_versions (
+  target oid NOT NULL,
+  generation bigint NOT NULL,
+  metadata_location text NOT NULL
+);
+COMMENT ON TABLE lake_private.cold_versions IS
+  'internal: the last version of a mirror whose cold rows no other engine has changed';
+CREATE INDEX cold_versions_target ON lake_private.cold_versions (target);
+
+CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") RETURNS anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_key_boundary' LANGUAGE C STABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.key_boundary IS
+  'internal: like tiering_boundary, but returns -infinity if no old row has a key';
+
+CREATE FUNCTION lake_private.recall_conflicts(internal, "any") RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake_private.recall_conflicts IS
+  'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';
+
+GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
+
+CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_rows bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_tier_counts'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.tier_counts(regclass) IS
+  'counts the rows of a tiered table that are in the heap, and those that are only in the lake';
+
 -- Protect the new tables like the other private ones, and undo any default privileges.
 DO $$
 DECLARE
   rel pg_catalog.regclass;
   grantee pg_catalog.text;
 BEGIN
-  FOREACH rel IN ARRAY '{lake_private.seen_tables,lake_private.seen_columns}'::regclass[]
+  FOREACH rel IN ARRAY '{lake_private.restored_places, lake_private.created_tables,
+    lake_private.seen_tables, lake_private.seen_columns, lake_private.key_summaries,
+    lake_private.cold_versions}'::regclass[]
   LOOP
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
@@ -215,3 +230,15 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
   'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
+
+-- This trigger gets the tag CREATE INDEX.
+DROP EVENT TRIGGER "!lakefdw_mirror_end";
+CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
+    'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
+    'CREATE INDEX', 'CREATE SCHEMA', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP TABLE', 'DROP SCHEMA',
+    'DROP OWNED')
+  EXECUTE FUNCTION lake_private.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
+  'makes mirrors follow CREATE and ALTER commands';

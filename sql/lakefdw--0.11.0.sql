@@ -1546,6 +1546,26 @@ COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
 CREATE INDEX mirror_state_target ON lake_private.mirror_state (target);
 
+-- The fingerprints of a key are divided into pages.  "last" is the highest that a page can hold.
+CREATE TABLE lake_private.key_summaries (
+  target oid,
+  signature bigint,
+  last bigint,
+  fingerprints bytea NOT NULL,
+  PRIMARY KEY (target, signature, last)
+);
+COMMENT ON TABLE lake_private.key_summaries IS
+  'internal: fingerprints of the keys of the old rows of transparent tables';
+
+CREATE TABLE lake_private.cold_versions (
+  target oid NOT NULL,
+  generation bigint NOT NULL,
+  metadata_location text NOT NULL
+);
+COMMENT ON TABLE lake_private.cold_versions IS
+  'internal: the last version of a mirror whose cold rows no other engine has changed';
+CREATE INDEX cold_versions_target ON lake_private.cold_versions (target);
+
 CREATE TABLE lake_private.mirror_trouble (
   target oid NOT NULL,
   failures integer NOT NULL,
@@ -1584,7 +1604,8 @@ COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
 CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
     'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
-    'CREATE SCHEMA', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+    'CREATE INDEX', 'CREATE SCHEMA', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP TABLE', 'DROP SCHEMA',
+    'DROP OWNED')
   EXECUTE FUNCTION lake_private.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
@@ -1658,7 +1679,7 @@ CREATE FUNCTION lake.set_tiering(source regclass, "column" name = NULL,
 COMMENT ON FUNCTION lake.set_tiering IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
 
--- The planner puts calls of these two functions into queries on transparent tables.
+-- The planner puts calls of these four functions into queries on transparent tables.
 CREATE FUNCTION lake_private.tiering_boundary(regclass, anyelement) RETURNS anyelement
   AS 'MODULE_PATHNAME', 'lakefdw_tiering_boundary' LANGUAGE C STABLE PARALLEL SAFE;
 COMMENT ON FUNCTION lake_private.tiering_boundary IS
@@ -1670,6 +1691,24 @@ COMMENT ON FUNCTION lake_private.system_column IS
   'internal: raises the error for a system column of such a row';
 
 GRANT EXECUTE ON FUNCTION lake_private.tiering_boundary, lake_private.system_column TO PUBLIC;
+
+CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") RETURNS anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_key_boundary' LANGUAGE C STABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.key_boundary IS
+  'internal: like tiering_boundary, but returns -infinity if no old row has a key';
+
+CREATE FUNCTION lake_private.recall_conflicts(internal, "any") RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake_private.recall_conflicts IS
+  'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';
+
+GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
+
+CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_rows bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_tier_counts'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.tier_counts(regclass) IS
+  'counts the rows of a tiered table that are in the heap, and those that are only in the lake';
 
 CREATE FUNCTION lake.stop_tiering(source regclass) RETURNS bigint
   AS 'MODULE_PATHNAME', 'lakefdw_stop_tiering'

@@ -100,6 +100,9 @@ SELECT try('SELECT * FROM depth(3)'), try('SELECT * FROM reading_depth(3)');
 CREATE FUNCTION from_first(low int) RETURNS SETOF parted STABLE LANGUAGE sql
   AS 'SELECT * FROM from_id(coalesce(low, (SELECT min(id) FROM tenants)))';
 SELECT count(*) FROM (VALUES (1)) v (low), from_first(low);
+-- The arguments of a call in a branch that does not run are not evaluated.
+SELECT CASE WHEN key ~ '^\d+$' THEN (SELECT count(*) FROM from_id(key::int)) END FROM (VALUES ('x')) v (key);
+SELECT CASE WHEN false THEN (SELECT count(*) FROM depth(1 / 0)) END;
 -- Imitating the check of a foreign key does not change what a view sees.
 SELECT fk."sum" FROM total fk /* pk ON ( pk." */;
 BEGIN;
@@ -112,17 +115,10 @@ COMMIT;
 COPY (SELECT count(*) FROM ONLY events) TO STDOUT;
 \copy events (id) TO PROGRAM 'wc -l'
 SELECT count(*) FROM parted_new;
-SELECT try($$INSERT INTO events (id, at) VALUES (40, now()) ON CONFLICT DO NOTHING RETURNING id$$);
-SELECT try('DELETE FROM tenants WHERE id = 3 RETURNING id');
-BEGIN;
-DELETE FROM ONLY events WHERE tenant = 2;
-DELETE FROM tenants WHERE id = 2;
-SELECT count(*) FROM parted WHERE tenant = 2;
-ROLLBACK;
-CREATE TABLE recent (id int PRIMARY KEY);
-INSERT INTO recent SELECT id FROM parted_new;
-ALTER TABLE parted ADD FOREIGN KEY (id) REFERENCES recent;
-DROP TABLE recent CASCADE;
+
+-- The function for that applies to the source and to its mirror.
+SELECT * FROM unnest('{events, parted, parted_lake}'::regclass[]) t, lake.tier_counts(t);
+SELECT lake.tier_counts('tenants');
 
 -- System columns and samples
 SELECT tableoid::regclass, ctid FROM parted WHERE id = 1;
@@ -146,7 +142,9 @@ SET timezone = 'UTC';
 SET plan_cache_mode = force_generic_plan;
 PREPARE since (timestamptz) AS SELECT count(*) FROM events WHERE at >= $1;
 EXECUTE since (ago(30));
-SELECT try('EXECUTE since (ago(1000))') ~ '^ERROR', try('SELECT id FROM events WHERE id = 3') ~ '^ERROR';
+SELECT try('EXECUTE since (ago(1000))') ~ '^ERROR', try('SELECT id FROM events WHERE id = 39') ~ '^ERROR';
+SELECT try('SELECT count(*) FROM events WHERE at > (SELECT ago(30))'),
+  try('SELECT count(*) FROM events WHERE at > (SELECT ago(1000))') ~ '^ERROR';
 SELECT try($$SELECT count(*) FROM parted WHERE at BETWEEN now() - interval '9 days' AND now()$$);
 SELECT try($$UPDATE events SET amount = 0 WHERE at::date = current_date - 3 RETURNING id$$);
 BEGIN;
@@ -168,6 +166,7 @@ GRANT SELECT ON parted_lake TO regress_transparent_tenant;
 SET ROLE regress_transparent_tenant;
 SELECT try('SELECT count(id) FROM events'), try('SELECT amount FROM events'), try('SELECT e FROM events e'),
   try('SELECT count(*) FROM events_lake'), try('SELECT count(*) FROM parted'), try('TABLE total');
+SELECT try($$SELECT * FROM lake.tier_counts('events')$$), try($$SELECT * FROM lake.tier_counts('parted')$$);
 RESET ROLE;
 
 -- Policies apply to cold rows before any other condition.
@@ -183,6 +182,7 @@ END $$;
 SET app.tenant = 1;
 SET ROLE regress_transparent_tenant;
 SELECT string_agg(id::text, ' ' ORDER BY id) FROM events WHERE peek(id);
+SELECT * FROM lake.tier_counts('events');
 
 -- A policy's condition on the tenant is pushed down to the lake, where it can skip files.
 CREATE FUNCTION pg_temp.pushed_filter(query text) RETURNS text LANGUAGE plpgsql AS $$
@@ -253,7 +253,7 @@ SELECT lake.drop_mirror('usual');
 SELECT lake.attach_mirror('usual', 'usual_lake', 'day', '2021-01-01 UTC');
 :counts
 
--- Each key gets a warning.
+-- Without transparency, each key gets a warning.
 SET client_min_messages = warning;
 CREATE TABLE chosen (id int PRIMARY KEY, day date, code text UNIQUE, tenant int REFERENCES tenants);
 SELECT FROM lake.mirror('chosen', 'transparent');
@@ -266,6 +266,7 @@ CREATE TABLE split (id int, day date, code text, tenant int REFERENCES tenants, 
 CREATE TABLE split_rest PARTITION OF split (UNIQUE (code), FOREIGN KEY (payer) REFERENCES tenants) DEFAULT;
 SELECT FROM lake.mirror('split', 'transparent');
 SELECT lake.set_tiering('split', 'day', '1 day');
+SELECT lake.set_tiering('split', 'day', '1 day', transparent => false);
 
 -- The library must be preloaded.
 \c -reuse-previous=on "options='-c session_preload_libraries='"

@@ -10,7 +10,7 @@ SELECT :SERVER_VERSION_NUM < 180000 AS is_older \gset
 \set ECHO all
 CREATE VIEW paid AS SELECT * FROM events WHERE state = 'paid';
 
--- Each statement has the twin's result for a hot row, and fails for a cold one.
+-- Each statement has the twin's result for a hot row and for a cold one.
 CREATE TABLE statements (n serial, statement text);
 INSERT INTO statements (statement) VALUES
   ('UPDATE events SET amount = 0 WHERE id = %s RETURNING old.amount, new.amount, old, new'),

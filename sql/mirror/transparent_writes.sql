@@ -1,11 +1,68 @@
--- A statement that would change or lock a cold row of a transparent table fails with 55000.
+-- A statement that changes or locks a cold row of a transparent table first moves it back.
 \getenv srcdir PG_ABS_SRCDIR
 \set test transparent_writes
 \set ECHO none
 \i :srcdir/sql/include/transparent.psql
 \set ECHO all
-UPDATE events SET amount = 0 WHERE id = 40;
-DELETE FROM events WHERE id = 40 + random()::int * 0;
+
+-- Returns the number of rows that a statement recalls without deleting them, and undoes it.
+CREATE FUNCTION recalled(statement text) RETURNS bigint LANGUAGE plpgsql AS $$
+DECLARE
+  before bigint = count(*) FROM ONLY events;
+BEGIN
+  EXECUTE statement;
+  RAISE '%', (SELECT count(*) FROM ONLY events) - before;
+EXCEPTION WHEN raise_exception THEN
+  RETURN SQLERRM;
+END $$;
+SELECT recalled(statement), statement FROM unnest(ARRAY[
+  'UPDATE events SET amount = 0 WHERE id = 3',
+  'UPDATE events SET amount = 0 WHERE id IN (3, 39, 40)',
+  'UPDATE events e SET amount = 0 FROM tenants t WHERE e.id = 40',
+  'UPDATE events SET amount = 0 WHERE id = 40 + random()::int * 0',
+  'UPDATE events SET amount = 0 WHERE id IN (SELECT id FROM events WHERE id > 30 ORDER BY random() LIMIT 3)',
+  'WITH RECURSIVE r (id) AS (SELECT 1 UNION SELECT id + 1 FROM r WHERE id < 21) UPDATE events SET amount = 0 WHERE id IN (TABLE r)',
+  'SELECT FROM events ORDER BY id DESC LIMIT 2 OFFSET 1 FOR UPDATE SKIP LOCKED',
+  'SELECT FROM events LIMIT 0 FOR UPDATE',
+  'EXPLAIN UPDATE events SET amount = 0']) statement;
+
+-- A recall is no change.  The row keeps its values, is returned once, and is evicted again.
+SELECT count(*) AS snapshots FROM lake.snapshots('events_lake') \gset
+BEGIN;
+DECLARE earlier CURSOR FOR SELECT count(*) FROM events;
+SELECT count(*) FROM (SELECT FROM events FOR KEY SHARE) s;
+FETCH earlier;
+COMMIT;
+SELECT same('TABLE ONLY events'), same('TABLE events'), * FROM lake.tier_counts('events');
+CALL lake.refresh_mirrors('events');
+SELECT same('TABLE events'), *, (SELECT count(*) - :snapshots FROM lake.snapshots('events_lake'))
+FROM lake.tier_counts('events');
+
+-- The number of rows is limited.
+SET lakefdw.max_recalled_rows = 19;
+UPDATE events SET amount = 0;
+SET lakefdw.max_recalled_rows = 20;
+SELECT recalled('UPDATE events SET amount = 0');
+RESET lakefdw.max_recalled_rows;
+
+-- A trigger sees the table as it would a heap table, although the queue lags behind the statement.
+CREATE FUNCTION count_rows() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  RAISE WARNING '% %: % rows', TG_WHEN, OLD.id, (SELECT count(*) FROM events);
+  RETURN OLD;
+END $$;
+BEGIN;
+SET LOCAL client_min_messages = warning;
+CREATE TRIGGER a_before BEFORE DELETE OR INSERT ON events FOR EACH ROW EXECUTE FUNCTION count_rows();
+CREATE TRIGGER a_after AFTER DELETE OR INSERT ON events FOR EACH ROW EXECUTE FUNCTION count_rows();
+DELETE FROM events WHERE id IN (38, 39);
+ROLLBACK;
+
+-- While rows are stale, a statement that reads the table gets the rows that it recalls once.
+BEGIN;
+ALTER TABLE events ADD extra int DEFAULT 1;
+SELECT try('UPDATE events SET amount = 0 WHERE id = 39 RETURNING (SELECT count(*) FROM events)');
+ROLLBACK;
 
 -- The row 41 is hot although it is below the boundary.
 INSERT INTO events (id, at) VALUES (41, ago(500)), (42, NULL);
@@ -49,12 +106,13 @@ SELECT FROM lake.set_tiering('events', reset => '{keep_local}');
 CALL lake.refresh_mirrors('events');
 TABLE results EXCEPT TABLE first_results;
 
--- Without joins, the source is searched only for the old rows that match, however many there are.
-SELECT try('EXPLAIN (COSTS OFF) DELETE FROM events WHERE id = 3') ~ 'Anti Join' AS has_join;
+-- Many hot rows can precede the cold ones that a locking clause with LIMIT might reach.
 BEGIN;
-INSERT INTO events (id, at) VALUES (43, ago(501)), (44, ago(502));
-SELECT try('DELETE FROM events WHERE id > 40 RETURNING id'), try('DELETE FROM events WHERE id >= 40 RETURNING id');
-ROLLBACK;
+INSERT INTO events (id, at) SELECT -n, ago(500) FROM generate_series(1, 150) n;
+COMMIT;
+CALL lake.refresh_mirrors('events');
+SELECT recalled('SELECT FROM events ORDER BY id LIMIT 2 FOR UPDATE');
+DELETE FROM events WHERE id < 0;
 
 -- The statement has no partition left to scan.
 SELECT try($$DELETE FROM parted WHERE at = current_date - 98 RETURNING id$$),
@@ -93,15 +151,15 @@ PREPARE remove (int) AS DELETE FROM events WHERE id = $1 RETURNING id;
 SELECT try('EXECUTE remove (3)'), try('EXECUTE remove (39)'), try('EXECUTE remove (41)');
 RESET plan_cache_mode;
 
--- MERGE fails if its join matches a cold row, whatever it would do with it.
-MERGE INTO events e USING (VALUES (3), (50)) s (id) ON e.id = s.id
+-- MERGE
+MERGE INTO events e USING (VALUES (3), (37), (50)) s (id) ON e.id = s.id
 WHEN MATCHED THEN UPDATE SET code = 'merged' WHEN NOT MATCHED THEN INSERT (id, at, code) VALUES (s.id, now(), 'merged');
-MERGE INTO events e USING (VALUES (39, random())) s (id) ON e.id = s.id WHEN NOT MATCHED THEN INSERT (id) VALUES (s.id);
+MERGE INTO events e USING (VALUES (36, random())) s (id) ON e.id = s.id WHEN NOT MATCHED THEN INSERT (id) VALUES (s.id);
 SELECT id FROM events WHERE code = 'merged' ORDER BY 1;
 
 -- WHERE CURRENT OF
 BEGIN;
-DECLARE locking CURSOR FOR SELECT id FROM events WHERE id = 4 FOR UPDATE;
+DECLARE locking CURSOR FOR SELECT id FROM events WHERE id = 35 FOR UPDATE;
 FETCH locking;
 DELETE FROM events WHERE CURRENT OF locking RETURNING id;
 DO $$
@@ -120,7 +178,8 @@ ROLLBACK;
 -- A rule that marks rows instead of deleting them
 CREATE RULE soft AS ON DELETE TO events DO INSTEAD UPDATE events SET code = 'deleted' WHERE id = OLD.id;
 DELETE FROM events WHERE id = 6;
-DELETE FROM events WHERE id = 39;
+DELETE FROM events WHERE id = 33;
+SELECT id FROM events WHERE code = 'deleted' ORDER BY 1;
 DROP RULE soft ON events;
 
 -- Only the rows that the statement's policies allow count.
@@ -133,9 +192,6 @@ CREATE POLICY writes ON events FOR UPDATE USING (tenant = 1);
 SET ROLE regress_transparent_writer;
 SELECT try('UPDATE events SET amount = 1 WHERE id = 39 RETURNING id'),
   try('UPDATE events SET amount = 1 WHERE id = 40 RETURNING id'), try('DELETE FROM events WHERE id = 40 RETURNING id');
-
--- The hint does not send such a role to the mirror, which it cannot use.
-UPDATE events SET amount = 1 WHERE id = 40;
 RESET ROLE;
 
 -- A tenant is erased from the mirror, which passes over its hot rows, and then from the source.
@@ -145,9 +201,43 @@ DELETE FROM events WHERE tenant = 1;
 UPDATE events_lake SET code = 'archived' WHERE id IN (3, 39, 41) RETURNING id;
 SELECT count(*) FILTER (WHERE tenant = 1), count(*) FILTER (WHERE code = 'archived') FROM events;
 
+-- The mirror refuses what could bypass the source's constraints or its subscribers.
+UPDATE events_lake SET amount = -1;
+UPDATE events_lake SET tenant = 9;
+BEGIN;
+CREATE PUBLICATION transparent_writes FOR TABLE events WITH (publish = delete);
+DELETE FROM events_lake;
+ROLLBACK;
+
+-- A cold row needs its partition.
+BEGIN;
+DROP TABLE parted_old;
+SELECT try('DELETE FROM parted WHERE id = 39 RETURNING id');
+CREATE TABLE parted_rest PARTITION OF parted DEFAULT;
+SELECT try('DELETE FROM parted WHERE id = 39 RETURNING id, tableoid::regclass');
+ROLLBACK;
+
+-- A large partition is emptied at once, and has other column numbers than its parent.
+CREATE TABLE parted_big (amount int, gone int, tenant int, at date NOT NULL, id int NOT NULL);
+ALTER TABLE parted_big DROP gone;
+INSERT INTO parted_big SELECT n, 0, '1999-01-01', 100 + n FROM generate_series(1, 30000) n;
+ALTER TABLE parted ATTACH PARTITION parted_big FOR VALUES FROM ('1999-01-01') TO ('2000-01-01');
+CALL lake.refresh_mirrors('parted');
+SELECT pg_relation_size('parted_big'), * FROM lake.tier_counts('parted');
+UPDATE parted SET at = current_date WHERE id = 107 RETURNING id, tenant, amount, tableoid::regclass;
+INSERT INTO parted_big VALUES (0, 0, '1999-01-01', 108) ON CONFLICT (id, at) DO UPDATE SET tenant = 2 RETURNING amount, tenant;
+SELECT count(*), sum(amount) FROM parted WHERE id > 100;
+
+-- keep_lake reaches a row that has been recalled, although there is no keep_local.
+SELECT FROM events WHERE id = 38 FOR UPDATE;
+SELECT FROM lake.set_tiering('events', keep_lake => '170 days');
+CALL lake.refresh_mirrors('events');
+SELECT count(*) FROM events WHERE at < ago(171);
+
 -- TRUNCATE
 TRUNCATE events;
 TRUNCATE tenants CASCADE;
+TRUNCATE parted_old;
 TRUNCATE parted_new;
 DELETE FROM events_lake;
 TRUNCATE events;

@@ -94,6 +94,7 @@ INSERT INTO calls VALUES
   ('sync_namespace', '{null_arguments, null_arguments}'),
   ('sync_table', '{t}'),
   ('table_health', '{t}'),
+  ('tier_counts', '{tiered}'),
   ('undrop_table', '{gone}'),
   ('unset_properties', ARRAY['t', '{a}']);
 

@@ -41,14 +41,17 @@
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
+#include "pg/mirror/cold_change.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror_hooks.h"
+#include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
+#include "pg/mirror/pending_check.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
-#include "pg/mirror/tiering/late_rows.h"
+#include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
 #include "pg/mirror/transparent/recheck_node.h"
@@ -168,7 +171,7 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
-	expansion = expand_transparent_tables(query, text, params);
+	expansion = expand_transparent_tables(query, text);
 
 	/*
 	 * Skip our rewrites if there are checks, which they could turn into
@@ -344,6 +347,13 @@ start_plan(QueryDesc *query, int eflags)
 		sort_link_scans(query, vector_hooks.link_sort);
 }
 
+/* Implements PrepareRows. */
+static bool
+prepare_rows(QueryDesc *query)
+{
+	return write_checks_start(query) && cold_change_is_current(query);
+}
+
 static void
 lake_executor_start(QueryDesc *query, int eflags)
 {
@@ -355,15 +365,19 @@ lake_executor_start(QueryDesc *query, int eflags)
 	{
 		cold_columns_start_query(query);
 		transparency_check_snapshot(query);
-		write_checks_prepare(query);
+		write_statement_begin(query);
 	}
-	pending_scan_disable_workers(query, false);
+
+	/* Workers cannot tell that a mirror's queue lags behind its source. */
+	pending_scan_disable_workers(query,
+								 query->plannedstmt->parallelModeNeeded && mirror_any_queue_lags());
 	/* The planner hook would miss the statement that loads the library. */
 	if (query->plannedstmt->jitFlags != 0)
 		vector_hooks.revise_jit(query->plannedstmt);
 	if (may_merge)
 		merge_before_start(query);
-	statement_start(query, eflags, start_plan);
+	statement_start(query, eflags, start_plan, prepare_rows);
+	write_statement_started(query);
 	planned_version_forget_all();
 	if (may_merge)
 		merge_after_start(query, eflags);
@@ -388,11 +402,10 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 	vector_hooks.before_run(query, count);
 	error_context_stack = &watch;
 	if (!query->already_executed)
-		write_checks_run(query);
+		write_checks_finish(query);
 	if (ScanDirectionIsBackward(direction))
 		scroll_cursor_reverse(query);
 	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
-	write_checks_repeat(query);
 	error_context_stack = watch.previous;
 	if (is_pushed)
 		PopActiveSnapshot();
@@ -402,12 +415,10 @@ static void
 lake_executor_finish(QueryDesc *query)
 {
 	bool		is_pushed = statement_push_snapshot(query);
-	uint64		batches_before = late_rows_batches;
+	uint64		batches_before = pending_check_count;
 
 	next_executor_finish(query);
-	if (query->plannedstmt->hasModifyingCTE)
-		write_checks_repeat(query);
-	late_rows_check(batches_before);
+	pending_check_run(batches_before);
 	if (is_pushed)
 		PopActiveSnapshot();
 }
@@ -416,6 +427,7 @@ static void
 lake_executor_end(QueryDesc *query)
 {
 	next_executor_end(query);
+	write_statement_end(query);
 	xact_end_statement();
 }
 
@@ -457,7 +469,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 {
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
 	UtilityCall call = {statement, query, context, params, environment, completion, receiver};
-	uint64		batches_before = late_rows_batches;
+	uint64		batches_before = pending_check_count;
 	bool		is_reassign = IsA(statement->utilityStmt, ReassignOwnedStmt);
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
 	bool		is_update = runs_our_script(statement->utilityStmt);
@@ -494,7 +506,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		io_stats_begin_statement();
 	}
 	run_next_utility(&call, is_read_only_tree);
-	late_rows_check(batches_before);
+	pending_check_run(batches_before);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);
 	/* An update before the restart would stop all lake tables until then. */

@@ -26,8 +26,8 @@
 #include "pg/history/conflicts.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
+#include "pg/mirror/pending_check.h"
 #include "pg/mirror/scan/queue_scan.h"
-#include "pg/mirror/tiering/late_rows.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/worker/mirror_worker.h"
 #include "pg/pending/relation_reuse.h"
@@ -57,7 +57,7 @@ _PG_init(void)
 	metadata_cache_init();
 	disk_cache_init();
 	guc_define();
-	late_rows_init();
+	pending_check_init();
 	xact_init(before_drop_record_replaced);
 	time_travel_init();
 	vector_hooks.init();

@@ -54,7 +54,8 @@ LAYERS = """
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/vector
     pg/clone | pg/mirror pg/mirror/tiering
-    pg/mirror/capture | pg/mirror/scan | pg/mirror/ddl | pg/mirror/worker | pg/mirror/transparent
+    pg/mirror/scan | pg/mirror/transparent
+    pg/mirror/capture | pg/mirror/ddl | pg/mirror/worker
     pg/rest_server | pg/without
     pg
 """

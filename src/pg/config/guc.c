@@ -25,6 +25,7 @@ bool		lake_auto_maintenance = true;
 int			lake_maintenance_lock_timeout_ms = 2000;
 int			lake_maintenance_max_workers = 2;
 int			lake_maintenance_naptime_ms = 15000;
+int			lake_max_recalled_rows = 10000000;
 int			lake_mirror_interval_ms = 10000;
 char	   *lake_allowed_endpoints = "";
 char	   *lake_default_server = "";
@@ -206,6 +207,12 @@ static const LakeSetting settings[] = {
 		.max = MAX_KILOBYTES,
 		.flags = GUC_UNIT_KB,
 		.superuser_only = true
+	},
+	{
+		.name = "lakefdw.max_recalled_rows",
+		.summary = "Sets the maximum number of cold rows that a statement can move back to their table.",
+		.int_value = &lake_max_recalled_rows,
+		.max = INT_MAX
 	},
 	{
 		.name = "lakefdw.metadata_deletion_delay",

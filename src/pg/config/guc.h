@@ -24,6 +24,7 @@ extern bool lake_auto_maintenance;
 extern int	lake_maintenance_lock_timeout_ms;
 extern int	lake_maintenance_max_workers;
 extern int	lake_maintenance_naptime_ms;
+extern int	lake_max_recalled_rows;
 extern int	lake_mirror_interval_ms;	/* 0 if no worker refreshes mirrors */
 extern char *lake_allowed_endpoints;
 extern char *lake_default_server;	/* empty if not set */

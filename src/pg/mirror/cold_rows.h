@@ -1,11 +1,12 @@
 /*
- * Finding out whether a mirror has cold rows, even if a restore has left out its boundary.
+ * Reading and changing the cold rows of a tiered mirror in its lake table.
  */
 #ifndef LAKE_COLD_ROWS_H
 #define LAKE_COLD_ROWS_H
 
 #include "pg/mirror/mirror.h"
 #include "pg/pending/open_relation.h"
+#include "pg/util/internal_query.h"
 
 /*
  * Opens the lake table as its owner, under the active snapshot and without its columns.  Before the
@@ -18,5 +19,21 @@ extern const LakeRelation *cold_rows_open_table(const Mirror *mirror);
  * MIRROR_SCHEMA_ONLY, it opens the lake table, and raises 55000 if that has any rows.
  */
 extern bool cold_rows_exist(const Mirror *mirror);
+
+/* Calls function(arg), whose scans of the foreign table return only the cold rows. */
+extern void cold_rows_read(const Mirror *mirror, void (*function) (void *arg), void *arg);
+
+/*
+ * Calls function(arg), which may change the lake table through the foreign table.  First waits for
+ * the transactions that have recalled rows.
+ */
+extern void cold_rows_change(const Mirror *mirror, void (*function) (void *arg), void *arg);
+
+/* Like mirror_run_query(), but the foreign table has just the rows of the lake's main branch. */
+extern uint64 cold_rows_query_lake(const Mirror *mirror, Query *query, RowCallback callback,
+								   void *arg);
+
+/* Counts the cold rows that satisfy a condition, which LIMIT may follow, in the latest state. */
+extern uint64 cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition);
 
 #endif							/* LAKE_COLD_ROWS_H */

@@ -27,6 +27,7 @@
 #include "pg/ddl/table/ddl_schema.h"
 #include "pg/ddl/table/recorded_type.h"
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/relation/column_binding.h"
@@ -422,8 +423,7 @@ mirror_evolve(const Mirror *mirror)
 					   get_rel_name(mirror->target)),
 				errhint("Change the column back to its previous type."));
 	if (missing.targets != NIL)
-		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, write_missing_values,
-						  &missing);
+		cold_rows_change(mirror, write_missing_values, &missing);
 	AtEOXact_GUC(true, nest_level);
 	return has_lost_values;
 }

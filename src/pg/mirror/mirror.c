@@ -30,9 +30,11 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold_version.h"
+#include "pg/mirror/key_summary.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/missing_key.h"
+#include "pg/mirror/pending_check.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_backend.h"
 #include "pg/util/extension_objects.h"
@@ -549,6 +551,50 @@ check_transition(const Mirror *mirror)
 			 mirror->name, from, mirror->phase);
 }
 
+/* A mirror that is being restored needs no key yet, since a dump can create that after the trigger. */
+static bool
+lacks_key(const Mirror *mirror)
+{
+	return mirror != NULL && mirror_is_transparent(mirror) && !mirror->has_key &&
+		mirror->phase == MIRROR_TIERED;
+}
+
+[[noreturn]] static void
+throw_missing_key(const Mirror *mirror, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("transparent table \"%s\" must have a primary key", get_rel_name(mirror->source)),
+			errhint("%s", hint));
+}
+
+/* CheckFunction: raises 0A000 if the mirror batch->object still lacks a key. */
+static void
+check_replaced_key(PendingCheck *batch)
+{
+	const Mirror *mirror = mirror_get(batch->object);
+
+	if (lacks_key(mirror))
+		throw_missing_key(mirror, _("To replace the key, drop and add it in one transaction."));
+}
+
+/*
+ * Raises 0A000 for a transparent table without a key, but only at the commit if it has had one.
+ * Migration tools drop a key and add its successor in separate statements.  The table is locked
+ * exclusively in between, so no other transaction sees it without one.
+ */
+static void
+require_key(const Mirror *mirror, bool is_replaced)
+{
+	PendingCheck *check;
+
+	if (!is_replaced)
+		throw_missing_key(mirror,
+						  _("Add a primary key, or specify transparent => false to keep the cold rows only in the mirror."));
+	check = pending_check_begin(check_replaced_key, mirror->target, sizeof *check);
+	check->awaits_commit = true;
+}
+
 /*
  * Checks that a new definition leaves a transparent table its key and its mirror.  If the table
  * becomes transparent or ceases to be, locks it and announces that to all sessions.
@@ -559,7 +605,8 @@ change_transparency(const Mirror *mirror, Relation registry)
 	const Mirror *old = find_registered(mirror->target, false);
 	bool		was_transparent = old != NULL && mirror_is_transparent(old);
 
-	missing_key_check(mirror, old);
+	if (lacks_key(mirror))
+		require_key(mirror, was_transparent && old->phase == MIRROR_TIERED);
 	if (was_transparent == mirror_is_transparent(mirror))
 		return;
 	if (was_transparent && mirror->phase == MIRROR_ENDED && relation_exists(old->source))
@@ -573,6 +620,18 @@ change_transparency(const Mirror *mirror, Relation registry)
 	/* A session learns of the change when it locks the table. */
 	mirror_lock_exclusively(was_transparent ? old : mirror);
 	CacheInvalidateRelcache(registry);
+}
+
+/* Removes what is derived from the cold rows of a mirror, if it has been transparent. */
+static void
+forget_summaries(Oid target)
+{
+	const Mirror *old = find_registered(target, false);
+
+	if (old == NULL || !mirror_is_transparent(old))
+		return;
+	key_summary_keep(target, NIL);
+	cold_version_forget(target);
 }
 
 void
@@ -603,6 +662,8 @@ mirror_store(const Mirror *mirror)
 
 	check_transition(mirror);
 	change_transparency(mirror, rel);
+	if (!mirror_is_transparent(mirror) || mirror->phase != MIRROR_TIERED)
+		forget_summaries(mirror->target);
 	if (old != NULL)
 		extension_table_delete(rel, &old->t_self);
 	if (mirror->phase != MIRROR_ENDED)

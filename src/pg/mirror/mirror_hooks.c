@@ -17,6 +17,9 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/mirror/catch_up.h"
+#include "pg/mirror/cold_change.h"
+#include "pg/mirror/cold_rows.h"
+#include "pg/mirror/cold_version.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -348,6 +351,20 @@ check_commit(const TableBuild *commit, const LakeTable *head)
 	}
 }
 
+/* Follows a commit to the lake table of a transparent table. */
+static void
+note_commit(const PendingTable *table, const char *from, const char *to)
+{
+	const Mirror *mirror = mirror_get(table->relation->relid);
+	bool		changes_cold_rows = false;
+
+	if (mirror == NULL || !mirror_is_transparent(mirror) || from == NULL)
+		return;
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
+		changes_cold_rows |= strings_equal(log->replica_mark.key, SUMMARY_MIRROR_COLD);
+	cold_version_advance(mirror->target, from, to, changes_cold_rows);
+}
+
 /*
  * Appends a row that does not come from a MirrorWriter, or raises 55000 if the mirror accepts none.
  * Returns false if the row is skipped.  Loading rows into a tiered mirror detaches it.
@@ -457,7 +474,8 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 					errdetail("The key and the tiering column identify a cold row."),
 					errhint("Delete the row from the mirror, and insert the new version into the source."));
 	}
-	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, open, arg);
+	cold_change_check(mirror, updated);
+	cold_rows_change(mirror, open, arg);
 }
 
 static void
@@ -521,6 +539,7 @@ mirror_hooks_install(void)
 		.check_change = check_change,
 		.mark_log = mark_log,
 		.check_commit = check_commit,
+		.note_commit = note_commit,
 		.append_row = append_row,
 		.admits_workers = admits_workers,
 		.open_target = open_cold_rows,

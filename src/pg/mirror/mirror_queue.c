@@ -340,3 +340,18 @@ mirror_queue_lags(const Mirror *mirror)
 	}
 	return false;
 }
+
+bool
+mirror_any_queue_lags(void)
+{
+	if (!TransactionIdIsValid(GetTopTransactionIdIfAny()) || !OidIsValid(mirror_registry()))
+		return false;
+	foreach_oid(target, mirror_targets(INT_MAX))
+	{
+		const Mirror *mirror = mirror_get(target);
+
+		if (mirror != NULL && OidIsValid(mirror->source) && mirror_queue_lags(mirror))
+			return true;
+	}
+	return false;
+}

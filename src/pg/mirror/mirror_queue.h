@@ -73,4 +73,7 @@ extern void mirror_queue_clear(const Mirror *mirror, Snapshot snapshot);
 /* Has this transaction changed rows of the locked source whose triggers have not fired yet? */
 extern bool mirror_queue_lags(const Mirror *mirror);
 
+/* Is that so for any mirror? */
+extern bool mirror_any_queue_lags(void);
+
 #endif							/* LAKE_MIRROR_QUEUE_H */

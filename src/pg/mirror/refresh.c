@@ -34,9 +34,9 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/mirror/summarize.h"
 #include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
-#include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/relation_locks.h"
@@ -134,64 +134,6 @@ refresh_probe_lake(const Mirror *mirror)
 
 	if (error != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
 		ReThrowError(error);
-}
-
-/* The arguments and the result of mirror_run_query() */
-typedef struct LakeQuery
-{
-	const Mirror *mirror;
-	Query	   *query;
-	RowCallback callback;
-	void	   *arg;
-	uint64		rows;
-} LakeQuery;
-
-/* mirror_writer_run callback: runs the LakeQuery arg, and stores its number of rows. */
-static void
-run_lake_query(void *arg)
-{
-	LakeQuery  *run = arg;
-
-	run->rows = mirror_run_query(run->mirror, run->query, run->callback, run->arg);
-}
-
-/* Runs a query as the mirror's owner, with a writer in effect, and returns the number of rows. */
-static uint64
-query_as_writer(LakeQuery run, MirrorWriter writer)
-{
-	SavedIdentity caller = refresh_become_owner(run.mirror);
-
-	/* The transaction can be pinned to a version that lacks some cold values. */
-	if (writer.reads_cold_rows)
-		lock_check_snapshot(run.mirror->target);
-	mirror_writer_run(&writer, run_lake_query, &run);
-	identity_restore(&caller);
-	return run.rows;
-}
-
-uint64
-refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
-{
-	LakeQuery	run = {.mirror = mirror, .query = query, .callback = callback, .arg = arg};
-
-	return query_as_writer(run, (MirrorWriter) {.mirror = mirror, .number = MIRROR_COLD_CHANGE});
-}
-
-uint64
-refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope, const char *condition)
-{
-	const char *sql = psprintf("%s WHERE %s",
-							   mirror_rows_sql(scope, mirror->target, NIL), condition);
-	LakeQuery	run = {.mirror = mirror};
-	MirrorWriter writer = {.mirror = mirror, .number = MIRROR_COLD_CHANGE, .reads_cold_rows = true};
-	uint64		rows;
-
-	CommandCounterIncrement();
-	PushActiveSnapshot(GetLatestSnapshot());
-	run.query = internal_select(scope, sql, NIL);
-	rows = query_as_writer(run, writer);
-	PopActiveSnapshot();
-	return rows;
 }
 
 /* Raises 55000 if the lake table may have cold rows that the state does not know of. */
@@ -460,6 +402,10 @@ run_refresh(void *arg)
 	if (mirror_evolve(mirror))
 		refresh->copies_all = true;
 	write_rows(refresh);
+	if (refresh->state.stale != NIL || refresh->copies_all)
+		summarize_span(mirror, &refresh->boundary, (TimeSpan) {DT_NOBEGIN, refresh->boundary.value});
+	else
+		summarize_queued_rows(mirror, &refresh->boundary);
 	mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;

@@ -54,17 +54,6 @@ extern uint64 refresh_delete_keys(const Mirror *mirror, QueryScope *scope, const
 extern uint64 refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boundary,
 									  QueryScope *scope, const char *condition);
 
-/* Like mirror_run_query(), but the foreign table has just the rows of the lake's main branch. */
-extern uint64 refresh_query_lake(const Mirror *mirror, Query *query, RowCallback callback,
-								 void *arg);
-
-/*
- * Counts the cold rows that satisfy a condition, which LIMIT may follow, under
- * the latest snapshot.
- */
-extern uint64 refresh_count_cold_rows(const Mirror *mirror, QueryScope *scope,
-									  const char *condition);
-
 /*
  * Makes the lake table equal to the source under a snapshot, as part of the current transaction
  * and as the mirror's owner.  The snapshot must have been taken after refresh_lock().  The result

@@ -22,11 +22,10 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/transparency.h"
 #include "pg/planner/time_travel.h"
-#include "pg/relation/privilege.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tiering_boundary);
 PG_FUNCTION_INFO_V1(lakefdw_system_column);
@@ -107,6 +106,20 @@ transparent_mirror(Oid source)
 		return NULL;
 	mirror = mirror_of_source(source);
 	return mirror != NULL && mirror_is_transparent(mirror) ? mirror : NULL;
+}
+
+Mirror *
+transparent_mirror_containing(Oid relid)
+{
+	Oid			parent;
+
+	if (!transparency_is_in_use())
+		return NULL;
+
+	/* A transparent table has no parent. */
+	while (OidIsValid(parent = relation_partition_parent(relid)))
+		relid = parent;
+	return transparent_mirror(relid);
 }
 
 void
@@ -242,14 +255,11 @@ mirror_argument(FunctionCallInfo fcinfo)
 	return mirror;
 }
 
-/*
- * Returns the boundary of a transparent table under the query's snapshot.  The second argument only
- * gives the type.
- */
 Datum
-lakefdw_tiering_boundary(PG_FUNCTION_ARGS)
+transparency_boundary_call(FunctionCallInfo fcinfo, OldRowTest may_be_old)
 {
 	Datum	   *value = fcinfo->flinfo->fn_extra;
+	const Mirror *mirror;
 	Boundary	boundary;
 
 	/*
@@ -258,13 +268,23 @@ lakefdw_tiering_boundary(PG_FUNCTION_ARGS)
 	 */
 	if (value != NULL)
 		return *value;
-	boundary = transparency_boundary(mirror_argument(fcinfo), GetActiveSnapshot());
+	mirror = mirror_argument(fcinfo);
+	boundary = transparency_boundary(mirror, GetActiveSnapshot());
+	if (may_be_old != NULL && boundary.value != DT_NOBEGIN && !may_be_old(fcinfo, mirror))
+		boundary.value = DT_NOBEGIN;
 	if (get_fn_expr_rettype(fcinfo->flinfo) != boundary.type)
 		elog(ERROR, "tiering boundary does not have the requested type");
 	value = MemoryContextAlloc(fcinfo->flinfo->fn_mcxt, sizeof *value);
 	*value = boundary_to_datum(&boundary, boundary.value);
 	fcinfo->flinfo->fn_extra = value;
 	return *value;
+}
+
+/* Returns the boundary of a transparent table under the query's snapshot. */
+Datum
+lakefdw_tiering_boundary(PG_FUNCTION_ARGS)
+{
+	return transparency_boundary_call(fcinfo, NULL);
 }
 
 /*
@@ -325,16 +345,6 @@ transparency_check_parents(Oid relid)
 {
 	if (transparent_mirror(relid) != NULL)
 		check_parents(relid);
-}
-
-int
-transparency_change_hint(const Mirror *mirror)
-{
-	if (privilege_hides_rows(mirror->target, InvalidOid))
-		return errhint("Exclude cold rows with a condition on column \"%s\".  Only a role that bypasses the table's policies can change them, through the mirror %s.",
-					   mirror->tiering_column, ddl_quoted_name(mirror->target));
-	return errhint("Change cold rows through the mirror %s, or exclude them with a condition on column \"%s\".",
-				   ddl_quoted_name(mirror->target), mirror->tiering_column);
 }
 
 void

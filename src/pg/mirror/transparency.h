@@ -20,6 +20,9 @@ extern bool transparency_is_in_use(void);
 /* Returns the palloc'd mirror of a locked table if that is transparent, or else NULL. */
 extern Mirror *transparent_mirror(Oid source);
 
+/* Likewise for a table that may be a partition of a transparent one. */
+extern Mirror *transparent_mirror_containing(Oid relid);
+
 /*
  * Raises 40001 if a plan reads a table whose transparency has ended since its snapshot, even if it
  * also began after that.  The snapshot cannot see the cold rows that have moved back, and a
@@ -32,6 +35,15 @@ extern Boundary transparency_boundary(const Mirror *mirror, Snapshot snapshot);
 
 /* Like mirror_state_read(), but reuses what transparency_boundary() has read. */
 extern MirrorState transparency_state(const Mirror *mirror, Snapshot snapshot);
+
+/* Might the query whose call of an SQL function this is want a row below the boundary? */
+typedef bool (*OldRowTest) (FunctionCallInfo fcinfo, const Mirror *mirror);
+
+/*
+ * Implements an SQL function that returns the boundary under the active snapshot, or -infinity if
+ * the test fails, which may be NULL.  Its first arguments are a table and a null of the result type.
+ */
+extern Datum transparency_boundary_call(FunctionCallInfo fcinfo, OldRowTest may_be_old);
 
 /* Returns the OID of the SQL function through which a plan calls transparency_boundary(). */
 extern Oid	transparency_boundary_function(void);
@@ -48,8 +60,5 @@ extern void transparency_check_new(const Mirror *mirror);
 
 /* Raises 0A000 if a locked table is transparent and has a parent. */
 extern void transparency_check_parents(Oid relid);
-
-/* For ereport(): says how the cold rows of a transparent table can be changed. */
-extern int	transparency_change_hint(const Mirror *mirror);
 
 #endif							/* LAKE_TRANSPARENCY_H */

@@ -79,6 +79,9 @@ typedef struct ReplicaWriteHooks
 	void		(*mark_log) (struct PendingTable *table, Oid relid);
 	void		(*check_commit) (const struct TableBuild *commit, const LakeTable *head);
 
+	/* Is called once a replica's catalog entry names a new metadata file. */
+	void		(*note_commit) (const struct PendingTable *table, const char *from, const char *to);
+
 	/*
 	 * Replaces inserter_append() for a replica.  Returns false to skip the
 	 * row.

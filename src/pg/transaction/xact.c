@@ -45,6 +45,7 @@
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
 #include "pg/relation/recent_version.h"
+#include "pg/relation/replica.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/catalog_commit.h"
@@ -395,6 +396,8 @@ commit_tables(Commits *commits)
 		table->is_committed = commit->updates != NULL;
 		if (table->is_committed)
 			recorded_settings_store(table->relation, commits->settings[i], commit->metadata_file);
+		if (table->is_committed && table->relation->is_replica)
+			replica_write.note_commit(table, commit->base.location, commit->metadata_file);
 	}
 	injection_point("after-swap");
 	log_commits(commits);

@@ -251,7 +251,7 @@ extension_table_insert(Relation rel, HeapTuple tuple, int options)
  * unless the old row was logged, which depends on the replica identity.
  */
 static bool
-delete_unpublished(Relation rel, ItemPointer tid, bool wait)
+delete_unpublished(Relation rel, ItemPointer tid, bool wait, bool is_moved)
 {
 	char		identity = rel->rd_rel->relreplident;
 	volatile bool is_deleted = true;
@@ -262,7 +262,7 @@ delete_unpublished(Relation rel, ItemPointer tid, bool wait)
 		if (wait)
 			simple_heap_delete(rel, tid);
 		else
-			is_deleted = compat_try_delete(rel, tid, InvalidSnapshot, false);
+			is_deleted = compat_try_delete(rel, tid, InvalidSnapshot, is_moved);
 	}
 	PG_FINALLY();
 	{
@@ -275,13 +275,19 @@ delete_unpublished(Relation rel, ItemPointer tid, bool wait)
 void
 extension_table_delete(Relation rel, ItemPointer tid)
 {
-	(void) delete_unpublished(rel, tid, true);
+	(void) delete_unpublished(rel, tid, true, false);
 }
 
 bool
 extension_table_try_delete(Relation rel, ItemPointer tid)
 {
-	return delete_unpublished(rel, tid, false);
+	return delete_unpublished(rel, tid, false, false);
+}
+
+bool
+try_move_row_out(Relation rel, ItemPointer tid)
+{
+	return delete_unpublished(rel, tid, false, true);
 }
 
 void

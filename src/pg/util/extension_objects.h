@@ -62,6 +62,12 @@ extern void extension_table_delete(Relation rel, ItemPointer tid);
 extern bool extension_table_try_delete(Relation rel, ItemPointer tid);
 
 /*
+ * Likewise for the row of any table that moves elsewhere.  A statement whose snapshot still sees
+ * the row then raises 40001, instead of taking it for deleted.
+ */
+extern bool try_move_row_out(Relation rel, ItemPointer tid);
+
+/*
  * Updates a table whose first column is the name of a server that has been renamed.  If
  * to is NULL, deletes the server's rows.  Closes the table.
  */

@@ -51,6 +51,12 @@ has_user_code(Node *node, void *context)
 		 expression_tree_walker(node, has_user_code, NULL));
 }
 
+bool
+user_code_in_expression(Node *expression)
+{
+	return has_user_code(expression, NULL);
+}
+
 static bool
 key_has_user_code(Oid relid)
 {

@@ -13,6 +13,9 @@
  */
 extern bool user_code_in_partition_keys(Oid relid);
 
+/* Does an expression, which must not have been simplified, have such a function? */
+extern bool user_code_in_expression(Node *expression);
+
 /*
  * Like pg_plan_query(), while identity_forbids_user_code() is true.  Raises 42501 if the query
  * names a partitioned table with such a key.  It can read the leaves instead.

@@ -33,6 +33,7 @@ step hold			{ SELECT FROM pg_advisory_lock(hashtext('cold-rows-checked')); }
 step release		{ SELECT FROM pg_advisory_unlock_all(); }
 step move_t			{ CALL lake.refresh_mirrors('t'); }
 step move_p			{ CALL lake.refresh_mirrors('p'); }
+step drop_old		{ DROP TABLE old; }
 step begin_drop		{ BEGIN; DROP TABLE old; }
 step commit_drop	{ COMMIT; }
 step add_late		{ INSERT INTO t VALUES (3, '1999-01-01', 0); }
@@ -79,9 +80,6 @@ step read_p			{ SELECT array_agg(id ORDER BY id) FROM p; }
 step read_recent	{ SELECT array_agg(id ORDER BY id) FROM p WHERE at >= '2000-01-01'; }
 step add			{ INSERT INTO t VALUES (4, '2999-01-01', 0); }
 step update			{ UPDATE t SET n = 1 WHERE id = 1; }
-step delete			{ DELETE FROM t WHERE id = 1; }
-step merge			{ MERGE INTO t USING (VALUES (1)) s (id) ON t.id = s.id WHEN MATCHED THEN UPDATE SET n = 1; }
-step lock			{ SELECT id FROM t WHERE id = 1 FOR SHARE; }
 step update_p		{ UPDATE p SET n = 1 WHERE id = 1; }
 step update_recent	{ UPDATE p SET n = 1 WHERE id = 2 RETURNING id; }
 step change_total	{ UPDATE totals SET n = 1 WHERE id = 1; }
@@ -115,11 +113,10 @@ step repeat_calls
 }
 step queue_locks	{ SELECT count(*) FROM pg_locks WHERE mode = 'SIReadLock' AND relation::regclass::text ~ 'queue'; }
 
-# A row is evicted after the check has found it hot.
+# A row stays until a statement whose snapshot may need it has ended.
 permutation hold pause update move_t release read_t
-permutation hold pause delete move_t release read_t
-permutation hold pause merge move_t release read_t
-permutation hold pause lock move_t release read_t
+
+# An older snapshot still reads an evicted row, but cannot change it.
 permutation snapshot move_t read_t update commit
 
 # A concurrent update of another table's row does not lose that row from a join.
@@ -132,13 +129,13 @@ permutation move_t begin change_total begin_join use_indexes merge_totals commit
 permutation move_t begin change_key begin_join use_indexes add_to_totals commit other_commit
 permutation move_t begin change_total begin_join use_indexes lock_totals commit other_commit
 
-# A locking clause that passes over a row could have reached a cold one.
+# A locking clause that passes over a row reaches a cold one.
 permutation move_t lock_newest skip_newest begin change_newest skip_newest lock_newest commit
 
 # A snapshot from before a partition was dropped fails, even if it would not read the lake.
-permutation snapshot move_p read_p commit read_p
-permutation snapshot move_p read_recent commit
-permutation snapshot move_p update_p commit
+permutation snapshot drop_old read_p commit read_p
+permutation snapshot drop_old read_recent commit
+permutation snapshot drop_old update_p commit
 
 # In READ COMMITTED, a statement that has waited for the drop runs under a later snapshot.
 permutation begin_drop read_p commit_drop

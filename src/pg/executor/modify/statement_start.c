@@ -13,7 +13,8 @@
  *
  * 1. An abandoned attempt has changed no row, and run no trigger or volatile expression.
  *
- * 2. Each restart follows a new lock, and the locks are kept.  That bounds their number.
+ * 2. Each restart follows a new lock, or a concurrent move of a row that the statement needs.  The
+ * locks and the rows that it has got are kept.  That bounds their number.
  *
  * 3. Once a statement runs, it keeps its snapshot.  If a row has changed since, the statement
  * or its COMMIT fails with 40001.
@@ -172,8 +173,21 @@ lock_rows(const QueryDesc *query, int restarts)
 	return true;
 }
 
+/* Calls "prepare", and raises 40001 if the query needs a new snapshot but cannot have one. */
+static bool
+prepare_rows(QueryDesc *query, PrepareRows prepare)
+{
+	if (prepare(query))
+		return true;
+	if (shares_snapshot(query))
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent update"));
+	return false;
+}
+
 void
-statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start)
+statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start, PrepareRows prepare)
 {
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && lock_start_query(query) &&
 		!shares_snapshot(query))
@@ -185,6 +199,8 @@ statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start)
 
 		start(query, eflags);
 		is_ready = !may_lock(query) || lock_rows(query, restarts);
+		if (is_ready && (eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+			is_ready = prepare_rows(query, prepare);
 		if (is_pushed)
 			PopActiveSnapshot();
 		if (is_ready)

@@ -6,11 +6,16 @@
 
 #include "executor/executor.h"
 
+/* Prepares the rows of a query that has started.  Returns false if it needs a new snapshot. */
+typedef bool (*PrepareRows) (QueryDesc *query);
+
 /*
- * Takes a query's table and row locks, and starts it by calling "start", possibly several times.
+ * Takes a query's table and row locks, and starts it by calling "start" and "prepare", possibly
+ * several times.
  * May replace query->snapshot.  Raises the errors of a lock wait, and 40001.
  */
-extern void statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start);
+extern void statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start,
+							PrepareRows prepare);
 
 /*
  * Makes query->snapshot the active one, which STABLE functions use, if statement_start() may have

@@ -4,7 +4,8 @@
  * It runs in the application's transactions, so it must be cheap, and must not fail.
  *
  * 1. It never touches the lake, waits for no row, and runs no code of any role.  New keys that are
- * as old as cold rows are the exception (late_rows.c).
+ * as old as cold rows are the exception (late_rows.c), and so are those that a cold row of a
+ * transparent table may have (new_keys.c).
  *
  * 2. If it cannot queue a change, it records that the mirror must be copied again.
  */
@@ -29,9 +30,12 @@
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/pending_check.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/late_rows.h"
+#include "pg/mirror/transparent/new_keys.h"
 #include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
@@ -47,6 +51,7 @@ typedef struct Capture
 	Oid			target;
 	MirrorPhase phase;
 	bool		has_key;
+	bool		is_transparent;
 	AttrNumber *attnums;		/* see mirror_queue_map(); in
 								 * CacheMemoryContext */
 
@@ -142,6 +147,7 @@ fill_capture(Capture *capture, const TriggerData *data)
 	capture->target = mirror->target;
 	capture->phase = mirror->phase;
 	capture->has_key = mirror->has_key;
+	capture->is_transparent = mirror_is_transparent(mirror);
 	if (mirror->tiering_column != NULL && !mirror_key_is_damaged(mirror))
 		capture->tiering_attnum = get_attnum(capture->relid, mirror->tiering_column);
 	if (queue != NULL)
@@ -392,6 +398,20 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 	}
 }
 
+/* Makes sure that the unique indexes of a transparent table cover its cold rows. */
+static void
+note_unique_keys(const Capture *capture, const TriggerData *data)
+{
+	/* The lake table may not be readable while a dump is being restored. */
+	if (!capture->is_transparent || capture->phase == MIRROR_SCHEMA_ONLY ||
+		(capture->phase == MIRROR_RESTORED && session_restores_dump()))
+		return;
+	if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
+		new_keys_add(capture->source, capture->relid, NULL, data->tg_trigslot);
+	else if (TRIGGER_FIRED_BY_UPDATE(data->tg_event))
+		new_keys_add(capture->source, capture->relid, data->tg_trigslot, data->tg_newslot);
+}
+
 /* Handles one call of the row trigger.  Does nothing if the trigger has no queue. */
 static void
 capture_row(const TriggerData *data)
@@ -403,20 +423,19 @@ capture_row(const TriggerData *data)
 		return;
 	queue_change(capture, queue, data);
 	table_close(queue, NoLock);
+	note_unique_keys(capture, data);
 }
 
-/* Rejects TRUNCATE of a transparent table while it has cold rows, which would remain. */
+/* Rejects TRUNCATE of a transparent table or partition that has cold rows, which would remain. */
 static void
-check_truncate(const Mirror *mirror)
+check_truncate(const Mirror *mirror, Oid relid)
 {
-	if (mirror_is_transparent(mirror) && mirror_has_cold_rows(mirror) &&
-		refresh_count_cold_rows(mirror, &(QueryScope) {0}, "true LIMIT 1") > 0)
+	if (mirror_is_transparent(mirror) && cold_partition_has_rows(mirror, relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot truncate table \"%s\" because it has cold rows",
-					   get_rel_name(mirror->source)),
-				errhint("First delete them through the mirror %s.",
-						ddl_quoted_name(mirror->target)));
+				errmsg("cannot truncate table \"%s\" because it has cold rows", get_rel_name(relid)),
+				errhint("Use DELETE on %s instead, or first delete them through the mirror %s.",
+						ddl_quoted_name(mirror->source), ddl_quoted_name(mirror->target)));
 }
 
 /* Records a changed row, or a TRUNCATE, for the mirror that the calling trigger belongs to. */
@@ -443,9 +462,8 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 		 * Check the pending keys of a replicated transaction while the source
 		 * still has its rows.
 		 */
-		late_rows_check(0);
-		if (RelationGetRelid(data->tg_relation) == mirror->source)
-			check_truncate(mirror);
+		pending_check_run(0);
+		check_truncate(mirror, RelationGetRelid(data->tg_relation));
 		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}

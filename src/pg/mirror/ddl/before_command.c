@@ -29,11 +29,11 @@
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
+#include "pg/mirror/pending_check.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
-#include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -506,7 +506,7 @@ before_command(const Command *command)
 	 * Check any pending late keys, since the hooks miss the statement that
 	 * loads the library.
 	 */
-	late_rows_check(0);
+	pending_check_run(0);
 	if (IsTransactionBlock())
 		lock_order_prepare(statement);
 	if (IsA(statement, AlterTableStmt))

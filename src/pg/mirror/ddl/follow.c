@@ -44,8 +44,9 @@
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/subscription.h"
+#include "pg/mirror/tiering/tiering_limits.h"
+#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/system_scan.h"
@@ -190,7 +191,7 @@ check_dropped_source(const ObjectAddress *object)
  * Follows the objects that the command has dropped, at sql_drop, or else those that it has created
  * or altered.  Ends the mirrors that have lost a table, and calls relation_changed() once for each
  * remaining table that one of the objects belongs to.  Raises an error if a drop would lose rows or
- * cold values, or if a new foreign key refers to a tiered table.
+ * cold values, or if a new constraint does not hold for the cold rows.
  */
 static void
 objects_changed(const Command *command)
@@ -216,9 +217,15 @@ objects_changed(const Command *command)
 	foreach_oid(relid, relids)
 	{
 		if (!command->at_sql_drop)
-			eviction_check_new_references(relid, command->before);
-		if (relation_exists(relid) && !creates_lone_table(command->statement))
+			tiering_check_new_constraints(relid, command->before);
+		if (!relation_exists(relid) || creates_lone_table(command->statement))
+			continue;
+
+		/* A new index changes neither the columns nor the key. */
+		if (!IsA(command->statement, IndexStmt))
 			relation_changed(relid, command);
+		if (!command->at_sql_drop)
+			cold_constraints_verify(relid, command->before);
 	}
 }
 

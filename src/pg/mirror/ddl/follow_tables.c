@@ -30,6 +30,7 @@
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_privilege.h"
 #include "pg/util/lake_objects.h"
@@ -149,6 +150,7 @@ partition_attached(const Command *command, Oid parent, Oid child)
 			stale_mark_partition(mirror, table, false);
 	}
 	check_tables(child, command);
+	cold_constraints_verify_attached(child);
 }
 
 /*

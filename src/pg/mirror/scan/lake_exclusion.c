@@ -75,7 +75,7 @@ lake_is_excluded(const Mirror *mirror, const Boundary *boundary, const List *qua
 	LakeArena  *arena = lake_current_arena();
 	LakeType	type = {.kind = kind_of(boundary->type), .has_infinity = true};
 	LakeField	field = {.id = 1, .name = boundary->column, .type = &type};
-	LakeBounds	old_rows = {.value_count = -1, .has_upper = true};
+	LakeBounds	old_rows = {.value_count = -1, .has_lower = true, .has_upper = true};
 
 	if (boundary->value == DT_NOBEGIN)
 		return true;
@@ -83,6 +83,10 @@ lake_is_excluded(const Mirror *mirror, const Boundary *boundary, const List *qua
 						 &old_rows.upper) != VALUE_EXACT)
 		return false;
 	old_rows.upper.i--;
+
+	/* This excludes "time < -infinity", the qual for a key that no old row has. */
+	(void) value_from_datum(arena, &type, boundary->type, boundary_to_datum(boundary, DT_NOBEGIN),
+							&old_rows.lower);
 	values.arena = arena;
 	values.relation = describe_column(mirror, boundary, &field);
 	values.may_widen = true;

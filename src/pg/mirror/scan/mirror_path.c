@@ -58,6 +58,13 @@ find_use(PlannerInfo *root, const RelOptInfo *rel, const LakePlan *plan)
 	return strcmp(rte->enrname, REPLICA_ALL_ROWS) == 0 ? MIRROR_USE_ALL_ROWS : MIRROR_USE_OLD_ROWS;
 }
 
+/* Is this a search for cold rows, which has no use for those of the source? */
+static bool
+omits_source(PlannerInfo *root, const RelOptInfo *rel)
+{
+	return strings_equal(planner_rt_fetch(rel->relid, root)->enrname, REPLICA_COLD_ROWS);
+}
+
 /* Would the quals exclude the old rows of a transparent table, if the query started now? */
 static bool
 probably_excludes_old_rows(PlannerInfo *root, const RelOptInfo *rel, const Mirror *mirror)
@@ -161,7 +168,7 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 		mirror_of_target(plan->relation->relid);
 	plan->replica = palloc(sizeof *plan->replica);
 	*plan->replica = (ReplicaPlan) {mirror->has_key, assign_special_exec_param(root)};
-	plan->replica_private = list_make2_int(plan->replica->param, use);
+	plan->replica_private = list_make3_int(plan->replica->param, use, omits_source(root, rel));
 	if (use == MIRROR_USE_OLD_ROWS)
 	{
 		prepare_old_rows(root, rel, plan, mirror);
@@ -257,9 +264,7 @@ mirror_path_complete(PlannerInfo *root, Path *lake)
 	Cost		cost;
 	AppendPath *path;
 
-	/* A search for cold rows has no use for those of the source. */
-	if (((const LakePlan *) rel->fdw_private)->replica == NULL ||
-		strings_equal(planner_rt_fetch(rel->relid, root)->enrname, REPLICA_COLD_ROWS))
+	if (((const LakePlan *) rel->fdw_private)->replica == NULL || omits_source(root, rel))
 		return lake;
 	queue = create_queue_path(lake);
 	cost = lake->total_cost + queue->total_cost;

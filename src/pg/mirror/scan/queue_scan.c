@@ -37,6 +37,7 @@
 #include "pg/executor/scan/scan_translate.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
+#include "pg/mirror/tiering/write_statement.h"
 #include "pg/pushdown/evaluation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -424,7 +425,8 @@ begin_pass(QueueScan *self)
 
 	if (rows != SOURCE_NO_ROWS && self->cached_row == NULL)
 	{
-		PushActiveSnapshot(self->state.ss.ps.state->es_snapshot);
+		/* The lake scan returns the rows that this statement recalls. */
+		write_statement_push_snapshot(self->state.ss.ps.state);
 		if (self->plan == NULL)
 			prepare_query(self, self->lake->replica->mirror, rows);
 		start_query(self);

@@ -29,6 +29,7 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -45,9 +46,12 @@
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
 #include "pg/mirror/scan/lake_exclusion.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/tiering/attach.h"
+#include "pg/mirror/tiering/hot_table.h"
+#include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/plan_private.h"
@@ -67,6 +71,7 @@ uint64		scans_bypassed = 0;
 typedef struct KeyLoader
 {
 	int			count;
+	List	   *names;
 	AttrNumber *attnums;		/* in the queue */
 	DatumWriter **writers;
 	RowBuffer  *rows;
@@ -133,7 +138,7 @@ static KeyLoader
 begin_keys(const LakeRelation *relation, Relation queue)
 {
 	List	   *names = mirror_columns(RelationGetRelid(queue));
-	KeyLoader	loader = {list_length(names)};
+	KeyLoader	loader = {list_length(names), names};
 	LakeSchema *schema = palloc0(sizeof *schema);
 	LakeField  *copies = palloc(loader.count * sizeof *copies);
 	const LakeField **fields = palloc(loader.count * sizeof *fields);
@@ -224,7 +229,21 @@ receive_key(TupleTableSlot *row, void *arg)
 	MemoryContextReset(CurrentMemoryContext);
 }
 
-/* Sets scan->hidden_keys to the keys below the boundary that are queued or in the source. */
+/* RowCallback: like receive_key(), for a row of one of the source's tables. */
+static void
+receive_source_row(TupleTableSlot *row, void *arg)
+{
+	KeyLoader  *loader = arg;
+
+	foreach_node(String, name, loader->names)
+		loader->attnums[foreach_current_index(name)] = get_attnum(row->tts_tableOid, name->sval);
+	receive_key(row, loader);
+}
+
+/*
+ * Sets scan->hidden_keys to the keys below the boundary that are queued or in the source, or that a
+ * running statement has deleted from it but has yet to queue.
+ */
 static void
 load_old_keys(LakeScan *scan)
 {
@@ -244,8 +263,9 @@ load_old_keys(LakeScan *scan)
 	table_close(queue, NoLock);
 	for (int i = 0; i < loader.count; i++)
 		loader.attnums[i] = i + 1;
-	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
+	write_statement_push_snapshot(scan->node->ss.ps.state);
 	(void) mirror_run_query(mirror, query, receive_key, &loader);
+	hot_table_visit_deleted(mirror, GetActiveSnapshot(), receive_source_row, &loader);
 	PopActiveSnapshot();
 	flush_keys(&loader);
 	MemoryContextSwitchTo(caller);
@@ -432,6 +452,10 @@ divide_tiered_rows(LakeScan *scan)
 		mirror_state_read(mirror->target, NULL).refresh != state.refresh)
 		throw_outdated(mirror,
 					   _("The version of its lake table that the snapshot needs has expired."));
+
+	/* A foreign key is enforced under a later snapshot than the transaction's. */
+	if (lacks_version && !follows_leader(scan))
+		refresh_check_snapshot(mirror, &state);
 	mirror_check_version(relation, &version);
 	if (is_target && version.last_refresh != state.refresh)
 		throw_outdated(mirror,
@@ -453,7 +477,7 @@ divide_tiered_rows(LakeScan *scan)
 	if (scan->explain_only || rows == SOURCE_NO_ROWS)
 		return rows;
 	check_drops(scan, &state, rows);
-	if (mirror->has_key && rows == SOURCE_ALL_ROWS)
+	if (mirror->has_key && rows == SOURCE_ALL_ROWS && !self->omits_source)
 		load_old_keys(scan);
 	else if (mirror->has_key)
 		(void) load_keys(scan, false);
@@ -474,9 +498,67 @@ set_decision(LakeScan *scan, SourceRows rows)
 	scans_bypassed += rows == SOURCE_ALL_ROWS;
 }
 
+/* Does a qual use a parameter that the executor sets, such as the result of a subquery? */
+static bool
+has_parameters(Node *qual)
+{
+	Bitmapset  *parameters = NULL;
+
+	(void) scan_collect_parameters(qual, &parameters);
+	return parameters != NULL;
+}
+
+/*
+ * Do the scan's quals exclude all rows below the boundary?  Those with parameters count only once
+ * the scan has begun to wait for them, and their result holds only until a rescan.
+ */
+static bool
+excludes_old_rows(LakeScan *scan)
+{
+	const ReplicaScan *self = scan->replica;
+	List	   *quals = NIL;
+	bool		is_excluded;
+
+	/*
+	 * Only the lake table can tell whether a restore has left out the
+	 * boundary.
+	 */
+	if (self->mirror->phase == MIRROR_SCHEMA_ONLY)
+		return false;
+	foreach_ptr(Expr, qual, ((ForeignScan *) scan->node->ss.ps.plan)->fdw_exprs)
+	{
+		if (has_parameters((Node *) qual) != self->awaits_parameters)
+			continue;
+		quals = lappend(quals, scan_has_members(scan) ? scan_table_expression(scan, qual) : qual);
+	}
+
+	/* A stable function in the quals must run under the query's snapshot. */
+	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
+	is_excluded = lake_is_excluded(self->mirror, &self->boundary, quals, scan_push_scope(scan));
+	PopActiveSnapshot();
+	return is_excluded;
+}
+
+/* Likewise, for a scan that waits for its parameters, and may be repeated many times. */
+static bool
+parameters_exclude_old_rows(LakeScan *scan)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "old rows",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	bool		is_excluded = excludes_old_rows(scan);
+
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	return is_excluded;
+}
+
 SourceRows
 scan_mirror_decide(LakeScan *scan)
 {
+	if (!scan->replica->is_decided && scan->replica->awaits_parameters &&
+		parameters_exclude_old_rows(scan))
+		return SOURCE_NO_ROWS;
 	if (!scan->replica->is_decided)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scan->context);
@@ -514,35 +596,18 @@ begin_for_source(LakeScan *scan)
 		scan->startup.is_postponed = true;
 }
 
-/* Do the scan's quals exclude all rows below the boundary, whatever a rescan may bring? */
+/*
+ * Can the decision wait for the parameters of a scan of old rows?  A leader must decide before it
+ * starts workers, and whether the queue lags behind the snapshot can be told only now.
+ */
 static bool
-excludes_old_rows(LakeScan *scan)
+may_await_parameters(const LakeScan *scan)
 {
-	const ReplicaScan *self = scan->replica;
-	List	   *quals = NIL;
-	bool		is_excluded;
+	const ForeignScan *plan = (const ForeignScan *) scan->node->ss.ps.plan;
 
-	/*
-	 * Only the lake table can tell whether a restore has left out the
-	 * boundary.
-	 */
-	if (self->mirror->phase == MIRROR_SCHEMA_ONLY)
-		return false;
-	foreach_ptr(Expr, qual, ((ForeignScan *) scan->node->ss.ps.plan)->fdw_exprs)
-	{
-		Bitmapset  *parameters = NULL;
-
-		(void) scan_collect_parameters((Node *) qual, &parameters);
-		if (parameters != NULL)
-			continue;
-		quals = lappend(quals, scan_has_members(scan) ? scan_table_expression(scan, qual) : qual);
-	}
-
-	/* A stable function in the quals must run under the query's snapshot. */
-	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
-	is_excluded = lake_is_excluded(self->mirror, &self->boundary, quals, scan_push_scope(scan));
-	PopActiveSnapshot();
-	return is_excluded;
+	return scan->replica->use == MIRROR_USE_OLD_ROWS && !scan->explain_only &&
+		!IsParallelWorker() && !scan->node->ss.ps.state->es_plannedstmt->parallelModeNeeded &&
+		has_parameters((Node *) plan->fdw_exprs) && !mirror_queue_lags(scan->replica->mirror);
 }
 
 /*
@@ -576,7 +641,8 @@ begin_transparent(LakeScan *scan)
 	 * failure.
 	 */
 	scan->startup.is_postponed = true;
-	if (!IsParallelWorker())
+	self->awaits_parameters = may_await_parameters(scan);
+	if (!IsParallelWorker() && !self->awaits_parameters)
 		(void) scan_mirror_decide(scan);
 }
 
@@ -610,6 +676,7 @@ scan_mirror_begin(LakeScan *scan)
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->replica = palloc0(sizeof *scan->replica);
 	scan->replica->use = use;
+	scan->replica->omits_source = lthird_int(param);
 	if (use == MIRROR_USE_OLD_ROWS || use == MIRROR_USE_ALL_ROWS)
 	{
 		begin_transparent(scan);

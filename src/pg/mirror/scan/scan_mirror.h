@@ -30,7 +30,9 @@ typedef struct ReplicaScan
 {
 	const Mirror *mirror;		/* NULL if an old version is read */
 	MirrorUse	use;
+	bool		omits_source;	/* does the caller tell hot rows from cold? */
 	Relation	queue;			/* open if the mirror is read */
+	bool		awaits_parameters;	/* may those exclude all old rows? */
 	bool		is_decided;
 	SourceRows	source_rows;
 	int64		key_count;
@@ -48,7 +50,8 @@ extern void scan_mirror_end(LakeScan *scan);
 
 /*
  * Decides how the rows are divided, unless that has been done, and returns the source's share.
- * May open the lake table, and move the scan to an older snapshot.
+ * May open the lake table, and move the scan to an older snapshot.  Decides nothing if the current
+ * parameters exclude all old rows of a transparent table.
  */
 extern SourceRows scan_mirror_decide(LakeScan *scan);
 
@@ -62,6 +65,8 @@ scan_is_bypassed(LakeScan *scan)
 		return false;
 	if (scan_mirror_decide(scan) == SOURCE_ALL_ROWS)
 		return scan->restriction == NULL;
+	if (!scan->replica->is_decided)
+		return true;
 	return scan->replica->use == MIRROR_USE_OLD_ROWS && scan->replica->queue == NULL;
 }
 

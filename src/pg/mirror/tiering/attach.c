@@ -30,6 +30,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/maintenance/worker_schedule.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -38,8 +39,8 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/attach.h"
-#include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/set_tiering.h"
+#include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/transparency.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
@@ -58,7 +59,7 @@ returns_row(const Mirror *mirror, QueryScope *scope, const char *sql)
 {
 	Query	   *query = internal_select(scope, psprintf("SELECT FROM (%s) s LIMIT 1", sql), NIL);
 
-	return refresh_query_lake(mirror, query, NULL, NULL) > 0;
+	return cold_rows_query_lake(mirror, query, NULL, NULL) > 0;
 }
 
 /* Returns a list of the tiering column's name, as a String. */
@@ -362,7 +363,7 @@ register_source(Mirror *mirror, Oid source, const char *column, NullableDatum tr
 	mirror->phase = MIRROR_TIERED;
 	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
 	mirror_create_triggers(mirror, mirror_source_tables(source, NoLock));
-	eviction_check(mirror);
+	tiering_check_limits(mirror);
 
 	/* The new source may have policies that hide these values. */
 	RemoveStatistics(mirror->target, 0);

@@ -33,7 +33,9 @@
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_backfill.h"
 #include "pg/ddl/table/ddl_cast.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/evolve.h"
+#include "pg/mirror/key_summary.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -94,7 +96,7 @@ change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 				errhint("Call lake.refresh_mirrors(), and retry the transaction."));
 	(void) mirror_evolve(mirror);
 	ddl_push_snapshot();
-	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, function, arg);
+	cold_rows_change(mirror, function, arg);
 	PopActiveSnapshot();
 	PopActiveSnapshot();
 	identity_restore(&caller);
@@ -218,6 +220,8 @@ alter_lake(const Mirror *mirror, List *commands)
 	};
 
 	change_lake(mirror, run_alter, copyObjectImpl(&statement));
+	if (linitial_node(AlterTableCmd, commands)->subtype == AT_AlterColumnType)
+		key_summary_keep(mirror->target, NIL);
 }
 
 static AlterTableCmd *
@@ -499,7 +503,7 @@ cold_columns_start_query(QueryDesc *query)
 static bool
 has_cold_row(const Mirror *mirror, const char *name, const char *test)
 {
-	return refresh_count_cold_rows(mirror, &(QueryScope) {0},
+	return cold_rows_count(mirror, &(QueryScope) {0},
 								   psprintf("%s %s LIMIT 1", quote_identifier(name), test)) > 0;
 }
 

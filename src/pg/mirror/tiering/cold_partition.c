@@ -27,11 +27,13 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/mirror/summarize.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
@@ -369,6 +371,8 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 		/* Only the source's own departure makes all rows cold (invariant 4). */
 		Assert((self.span.to == DT_NOEND) == (relid == mirror->source));
 		write_missing_rows(&self);
+		if (relid != mirror->source)
+			summarize_span(mirror, &self.boundary, (TimeSpan) {self.boundary.value, self.span.to});
 		self.state = mirror_state_read(mirror->target, NULL);
 		self.state.tiering.refresh = self.state.refresh;
 		self.state.tiering.boundary = Max(self.boundary.value, self.span.to);
@@ -377,6 +381,21 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
 	PopActiveSnapshot();
+}
+
+bool
+cold_partition_has_rows(const Mirror *mirror, Oid relid)
+{
+	Departure	self = {.mirror = mirror, .relid = relid, .boundary = mirror_latest_boundary(mirror)};
+	QueryScope	scope = {0};
+	const char *condition = "true";
+
+	find_span(&self);
+	if (self.span.from >= self.boundary.value)
+		return false;
+	if (relid != mirror->source)
+		condition = stale_partition_sql(&scope, mirror, relid);
+	return cold_rows_count(mirror, &scope, psprintf("%s LIMIT 1", condition)) > 0;
 }
 
 /* Without a key, could an attached table have rows that became cold when it was detached? */
@@ -389,7 +408,7 @@ may_repeat_cold_rows(const Mirror *mirror, const Boundary *boundary, Oid relid)
 									 quote_identifier(boundary->column),
 									 mirror_table_sql(&scope, relid));
 
-	return refresh_count_cold_rows(mirror, &scope, condition) > 0;
+	return cold_rows_count(mirror, &scope, condition) > 0;
 }
 
 void

@@ -35,6 +35,9 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  */
 extern void cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 
+/* Might cold rows belong to the source, or to one of its partitions?  May need the lake. */
+extern bool cold_partition_has_rows(const Mirror *mirror, Oid relid);
+
 /*
  * Raises 23505 if a table that has been attached to the source has the key of a cold row.  Without
  * a key, raises 55000 if a cold row within its bounds has the time of one of its rows.

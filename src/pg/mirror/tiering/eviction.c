@@ -14,19 +14,18 @@
  *
  * 5. Locks precede the snapshot, which would not show that a partition attached later is stale.
  *
- * 6. The rows of a transparent table are marked as moved to another partition.  A statement whose
- * snapshot still sees one then fails with 40001, instead of taking it for deleted.
+ * 6. The rows of a transparent table only move.  An earlier transaction has raised the boundary
+ * above them, and no running statement needs them (tier_lock.c).  Their deletion is not published,
+ * and a snapshot that still sees one gets 40001 instead of taking it for deleted.
  */
 #include "postgres.h"
 
-#include "access/relation.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_inherits.h"
-#include "commands/trigger.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -37,25 +36,33 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/summarize.h"
+#include "pg/mirror/tier_lock.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/empty_partition.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/subscription.h"
+#include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 #include "table/history.h"
 
 /* The rows of one transaction.  Without a key, choosing them can take a scan of the source. */
 #define BATCH_ROWS			10000
 #define KEYLESS_BATCH_ROWS	100000
+
+/* A smaller partition of a transparent table is evicted by rows, without an exclusive lock. */
+#define MIN_PAGES_TO_EMPTY	128
 
 /* The application's queries wait behind our request for an exclusive lock. */
 #define LOCK_TIMEOUT		"100ms"
@@ -84,57 +91,6 @@ typedef struct Eviction
 	ItemPointerData tids[BATCH_ROWS];
 	Timestamp	values[BATCH_ROWS];
 } Eviction;
-
-void
-eviction_check(const Mirror *mirror)
-{
-	mirror_require_columns(mirror, mirror_columns(mirror->source));
-	subscription_check_policy(mirror);
-	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
-	{
-		Relation	rel = table_open(relid, NoLock);
-		const char *obstacle = list_length(mirrors_containing(relid)) > 1 ?
-			_("\"%s\" belongs to another mirror too.") : NULL;
-
-		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-		{
-			if (RI_FKey_trigger_type(rel->trigdesc->triggers[i].tgfoid) == RI_TRIGGER_PK)
-				obstacle = _("A foreign key refers to \"%s\".");
-		}
-		if (obstacle != NULL)
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot tier table \"%s\"", get_rel_name(mirror->source)),
-					errdetail_internal(obstacle, RelationGetRelationName(rel)),
-					errhint("Drop that object, or end tiering with lake.stop_tiering()."));
-		table_close(rel, NoLock);
-	}
-}
-
-void
-eviction_check_new_references(Oid relid, Snapshot before)
-{
-	Relation	rel = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
-	List	   *keys;
-
-	if (rel == NULL)
-		return;
-	keys = copyObjectImpl(RelationGetFKeyList(rel));
-	relation_close(rel, AccessShareLock);
-	foreach_ptr(const ForeignKeyCacheInfo, key, keys)
-	{
-		foreach_ptr(const Mirror, mirror, mirrors_containing(key->confrelid))
-		{
-			if (mirror->phase == MIRROR_TIERED &&
-				system_row(ConstraintRelationId, ConstraintOidIndexId, key->conoid, before) == NULL)
-				ereport(ERROR,
-						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						errmsg("foreign key cannot refer to tiered table \"%s\"",
-							   get_rel_name(mirror->source)),
-						errhint("End tiering first with lake.stop_tiering()."));
-		}
-	}
-}
 
 /* Returns the value below which rows are older than an interval, or DT_NOBEGIN. */
 static Timestamp
@@ -262,13 +218,20 @@ delete_collected_rows(Eviction *self)
 	/* Invariant 1 */
 	Assert(self->state.stale == NIL);
 	injection_point("mirror-evict");
+	if (self->mirror->is_transparent)
+	{
+		int			nest_level = begin_brief_waits();
+
+		tier_lock_eviction(self->mirror->target);
+		AtEOXact_GUC(true, nest_level);
+	}
 	for (int i = 0; i < self->count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (rel == NULL)
 			rel = open_leaf(self, self->tables[i]);
-		if (compat_try_delete(rel, &self->tids[i], GetActiveSnapshot(),
-							  self->mirror->is_transparent))
+		if (self->mirror->is_transparent ? try_move_row_out(rel, &self->tids[i]) :
+			compat_try_delete(rel, &self->tids[i], GetActiveSnapshot(), false))
 		{
 			self->has_progress = true;
 			self->state.tiering.boundary = Max(self->state.tiering.boundary,
@@ -366,17 +329,35 @@ evict_rows(Eviction *self, Timestamp limit)
 	delete_collected_rows(self);
 	self->state.tiering.refresh = self->state.refresh;
 
-	/*
-	 * Raise the boundary of a transparent table to the limit.  Every reader
-	 * can find the boundary, which must not tell the time of a hidden row.
-	 */
-	if (mirror->is_transparent)
-		self->state.tiering.boundary = Max(self->state.tiering.boundary, limit);
-
 	/* The boundary never falls here (invariant 1 of boundary.c). */
 	Assert(self->state.tiering.boundary >= mirror_latest_boundary(mirror).value);
 	if (self->has_progress)
 		mirror_state_set_tiering(mirror->target, &self->state.tiering);
+}
+
+/*
+ * Raises the boundary of a transparent table to a limit, if it has rows in between (invariant 6).
+ * Every reader can find the boundary, so it must not be the time of a row, which may be hidden.
+ */
+static void
+raise_boundary(Eviction *self, Timestamp limit)
+{
+	const Mirror *mirror = self->mirror;
+	TimeSpan	span = {self->boundary.value, limit};
+	const char *sql;
+
+	if (span.from >= span.to || self->state.stale != NIL)
+		return;
+	sql = psprintf("%s WHERE %s AND %s LIMIT 1", mirror_rows_sql(&self->scope, mirror->source, NIL),
+				   boundary_sql(&self->boundary, ">=", span.from),
+				   boundary_sql(&self->boundary, "<", span.to));
+	if (mirror_run_query(mirror, internal_select(&self->scope, sql, NIL), NULL, NULL) == 0 ||
+		!lake_is_intact(self))
+		return;
+	summarize_span(mirror, &self->boundary, span);
+	self->state.tiering.boundary = limit;
+	mirror_state_set_tiering(mirror->target, &self->state.tiering);
+	self->has_progress = true;
 }
 
 /* ---- partitions ---- */
@@ -393,8 +374,8 @@ is_still_read(const Eviction *self, const RangePartition *partition)
 }
 
 /*
- * Makes a partition's rows cold and drops it, unless a snapshot may still read it or the lake table
- * has changed.
+ * Makes a partition's rows cold and drops it, or empties it in a transparent table.  Does nothing
+ * if a snapshot may still read it, or the lake table has changed.
  */
 static void
 drop_partition(Eviction *self, const RangePartition *partition)
@@ -411,7 +392,10 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	if (!is_still_read(self, partition))
 	{
 		cold_partition_leave(self->mirror->target, partition->relid, DEPARTURE_DROP);
-		performDeletion(&address, DROP_RESTRICT, 0);
+		if (self->mirror->is_transparent)
+			partition_empty(partition->relid);
+		else
+			performDeletion(&address, DROP_RESTRICT, 0);
 		self->has_progress = true;
 	}
 	AtEOXact_GUC(true, nest_level);
@@ -443,37 +427,62 @@ row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)
 }
 
 /*
- * Returns a limit of eviction, raised to the boundary for a mirror without a key, whatever
- * keep_local says.  Other engines see a late row of such a mirror only once it has been evicted;
- * see boundary.c.  On a subscriber the row must stay nevertheless, or it would miss the publisher's
- * changes.
+ * Returns a limit of eviction, raised for the rows that must leave whatever keep_local says.  Other
+ * engines see a late row without a key only once it has been evicted; see boundary.c.  A row that a
+ * statement has recalled must not escape keep_lake.  On a subscriber such rows must stay
+ * nevertheless, or they would miss the publisher's changes.
  */
 static Timestamp
 with_late_rows(const Mirror *mirror, Timestamp limit)
 {
-	Timestamp	boundary;
+	bool		expires_recalled_rows = mirror->is_transparent && mirror->keep_lake != NULL;
+	Boundary	boundary;
 
-	if (mirror->has_key || !mirror_has_cold_rows(mirror))
+	if ((mirror->has_key && !expires_recalled_rows) || !mirror_has_cold_rows(mirror))
 		return limit;
 	if (subscription_feed(mirror->source).state != FEED_NONE)
 		return limit;
-	boundary = mirror_latest_boundary(mirror).value;
-
-	return boundary == DT_NOEND ? limit : Max(limit, boundary);
+	boundary = mirror_latest_boundary(mirror);
+	if (boundary.value == DT_NOEND)
+		return limit;
+	if (mirror->has_key)
+		boundary.value = Min(boundary.value,
+							 boundary_cutoff(mirror, &boundary, GetCurrentTransactionStartTimestamp(),
+											 mirror->keep_lake));
+	return Max(limit, boundary.value);
 }
 
 /*
- * Might any row of the source be due for eviction?  Without keep_local, only late rows are.  They
- * are queued, so the source need not be searched.
+ * Might any row of the source be due for eviction?  Without keep_local, only late rows are.  Without
+ * a key they are queued, so the source need not be searched.
  */
 static bool
 may_have_due_rows(const Eviction *self)
 {
 	TimeSpan	late = {DT_NOBEGIN, with_late_rows(self->mirror, DT_NOBEGIN)};
 
-	return cutoff_of(self, self->mirror->keep_local) != DT_NOBEGIN ||
-		(late.to != DT_NOBEGIN &&
+	if (cutoff_of(self, self->mirror->keep_local) != DT_NOBEGIN)
+		return true;
+	return late.to != DT_NOBEGIN &&
+		(self->mirror->has_key ||
 		 mirror_queue_has_span(self->mirror, &self->boundary, late, SnapshotSelf));
+}
+
+/* Returns the RangePartitions that will leave the source whole, now or later. */
+static List *
+whole_partitions(const Eviction *self, Timestamp cutoff)
+{
+	List	   *whole = NIL;
+
+	if (cutoff == DT_NOBEGIN)
+		return NIL;
+	foreach_ptr(RangePartition, partition, cold_partition_list(self->mirror->source, &self->boundary))
+	{
+		if (!self->mirror->is_transparent || partition->span.to > cutoff ||
+			partition_page_count(partition->relid) >= MIN_PAGES_TO_EMPTY)
+			whole = lappend(whole, partition);
+	}
+	return whole;
 }
 
 /*
@@ -493,12 +502,14 @@ evict(void *arg)
 	lock_partition_tree(mirror->source);
 	AtEOXact_GUC(true, nest_level);
 	mirror_check_source(mirror->source);
-	eviction_check(mirror);
+	tiering_check_limits(mirror);
 	read_state(self);
 	injection_point("mirror-search");
-	partitions = cutoff == DT_NOBEGIN ? NIL : cold_partition_list(mirror->source, &self->boundary);
-	limit = row_limit(partitions, cutoff, self->state.stale == NIL);
-	evict_rows(self, with_late_rows(mirror, limit));
+	partitions = whole_partitions(self, cutoff);
+	limit = with_late_rows(mirror, row_limit(partitions, cutoff, self->state.stale == NIL));
+	evict_rows(self, mirror->is_transparent ? Min(limit, self->boundary.value) : limit);
+	if (mirror->is_transparent && !self->has_progress)
+		raise_boundary(self, row_limit(partitions, cutoff, false));
 
 	/*
 	 * If no row has left, drop the first partition that is due and can go.
@@ -569,6 +580,29 @@ begin_automatic_expiry(Eviction *self, Timestamp cutoff)
 	return true;
 }
 
+/* lake_try_all callback: excludes recalls from the Mirror arg, unless one takes long to commit. */
+static void
+exclude_recalls(void *arg)
+{
+	int			nest_level = begin_brief_waits();
+
+	tier_lock_cold_change(((const Mirror *) arg)->target);
+	AtEOXact_GUC(true, nest_level);
+}
+
+/* Takes a snapshot that sees all recalls, in place of the active one.  Returns false if it cannot. */
+static bool
+wait_for_recalls(Eviction *self)
+{
+	ErrorData  *error = lake_try_all(exclude_recalls, unconstify(Mirror *, self->mirror));
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+		ReThrowError(error);
+	PopActiveSnapshot();
+	read_state(self);
+	return error == NULL;
+}
+
 /* Deletes the cold rows that are past keep_lake, up to the first that is still in the source. */
 static void
 expire_cold_rows(Eviction *self, bool is_automatic)
@@ -581,6 +615,8 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 	limit = Min(cutoff, self->boundary.value);
 	if (is_automatic && limit != DT_NOBEGIN && !begin_automatic_expiry(self, cutoff))
 		limit = DT_NOBEGIN;
+	if (limit != DT_NOBEGIN && mirror->is_transparent && !wait_for_recalls(self))
+		limit = DT_NOBEGIN;
 
 	/* Lower the limit to the oldest row that is in both tables, if any. */
 	if (limit != DT_NOBEGIN && mirror->has_key)
@@ -592,7 +628,7 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 	}
 	self->expiry = limit;
 	if (limit != DT_NOBEGIN)
-		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, delete_expired_rows, self);
+		cold_rows_change(mirror, delete_expired_rows, self);
 	PopActiveSnapshot();
 }
 
@@ -629,7 +665,7 @@ eviction_forecast(const Mirror *mirror)
 	rows.deleted = count_hot_rows(mirror, &boundary, Min(local, lake));
 	PopActiveSnapshot();
 	if (lake != DT_NOBEGIN && mirror_has_cold_rows(mirror))
-		rows.deleted += refresh_count_cold_rows(mirror, &(QueryScope) {0},
+		rows.deleted += cold_rows_count(mirror, &(QueryScope) {0},
 												boundary_sql(&boundary, "<", lake));
 	return rows;
 }
@@ -649,6 +685,19 @@ pause_after(const Mirror *mirror, TimestampTz start)
 		mirror_state_set_tiering(mirror->target, &tiering);
 }
 
+/* Builds the missing summaries of a transparent table, and returns whether there were any. */
+static bool
+summarize(const Mirror *mirror)
+{
+	Boundary	boundary = mirror_latest_boundary(mirror);
+	bool		has_progress;
+
+	PushCopiedSnapshot(GetTransactionSnapshot());
+	has_progress = summarize_missing_keys(mirror, &boundary);
+	PopActiveSnapshot();
+	return has_progress;
+}
+
 bool
 eviction_step(Oid target, bool is_automatic)
 {
@@ -662,10 +711,12 @@ eviction_step(Oid target, bool is_automatic)
 
 	if (!state.is_tiered || !state.is_copied)
 		return false;
-	if (is_automatic && state.tiering.resume_at > GetCurrentTimestamp())
-		return false;
 	mirror = refresh_lock(target);
 	if (mirror == NULL || mirror->phase != MIRROR_TIERED)
+		return false;
+	if (summarize(mirror))
+		return true;
+	if (is_automatic && state.tiering.resume_at > GetCurrentTimestamp())
 		return false;
 	start = GetCurrentTimestamp();
 	caller = refresh_become_owner(mirror);

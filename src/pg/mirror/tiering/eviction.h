@@ -4,18 +4,7 @@
 #ifndef LAKE_EVICTION_H
 #define LAKE_EVICTION_H
 
-#include "utils/snapshot.h"
-
 #include "pg/mirror/mirror.h"
-
-/*
- * Raises 0A000 if evicting from the locked source would break a foreign key, a mirror or a
- * subscription.
- */
-extern void eviction_check(const Mirror *mirror);
-
-/* Raises 0A000 if a relation has gained a foreign key to a tiered table since the snapshot. */
-extern void eviction_check_new_references(Oid relid, Snapshot before);
 
 typedef struct EvictionForecast
 {

@@ -4,8 +4,7 @@
  * The source's unique index does not cover cold rows, and a refresh replaces the lake row that has
  * a queued key.  A late upsert would reset an archived counter.
  *
- * 1. Keys are checked in batches when their statement ends, so that a bulk load does not read the
- * lake for each row.  Logical replication has no statements, and is checked when it commits.
+ * 1. Keys are checked in batches when their statement ends (pending_check.h).
  *
  * 2. Like a unique index, the check uses the latest snapshot.  If a row with the same key was being
  * evicted, the source's index has made the statement wait for that.
@@ -17,7 +16,6 @@
 
 #include "access/xact.h"
 #include "catalog/pg_collation.h"
-#include "lib/ilist.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
@@ -25,26 +23,20 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/memutils.h"
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
 
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/pending_check.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 
-/* A batch is checked early at this size, which is about a million keys. */
-#define MAX_BATCH_BYTES (32 << 20)
-
 typedef struct LateKeys
 {
-	dlist_node	node;
-	MemoryContext context;		/* owns this; a rollback deletes it */
-	MemoryContextCallback unlink;
-	SubTransactionId subtransaction;	/* invalid unless it accepts new rows */
-	uint64		number;			/* see late_rows_batches */
+	PendingCheck batch;
 	Mirror	   *mirror;
 	Boundary	boundary;		/* its value is read again for the check */
 	CommandId	command;		/* the earliest; invalid for ATTACH */
@@ -54,50 +46,27 @@ typedef struct LateKeys
 	Timestamp	newest;
 } LateKeys;
 
-uint64		late_rows_batches = 0;
-
-/* The unchecked LateKeys, newest first */
-static dlist_head batches = DLIST_STATIC_INIT(batches);
-
 /* ---- batches ---- */
 
-/* Memory context callback: removes a batch from the list when its memory is freed. */
+/* Initializes an empty batch of keys for a mirror, whose memory context must be set. */
 static void
-unlink_batch(void *node)
+init_batch(LateKeys *keys, Oid target, CommandId command)
 {
-	dlist_delete(node);
-}
-
-/*
- * Returns a new, empty batch of keys for a mirror, in a memory context of its own.  late_rows_add()
- * does not use the batch until its subtransaction is set.
- */
-static LateKeys *
-begin_batch(Oid target, CommandId command)
-{
-	MemoryContext caller =
-		MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "late keys",
-												ALLOCSET_DEFAULT_SIZES));
-	LateKeys   *keys = palloc0(sizeof *keys);
+	MemoryContext context = keys->batch.context;
+	MemoryContext caller = MemoryContextSwitchTo(context);
 	Mirror	   *mirror = mirror_get(target);
 	MirrorState state = {.is_tiered = true};
 
 	Assert(mirror->has_key && mirror->tiering_column != NULL);
-	keys->context = CurrentMemoryContext;
-	keys->number = late_rows_batches++;
 	keys->mirror = mirror;
 	keys->boundary = boundary_of(mirror, &state);
 	keys->command = command;
 	foreach_oid(type, mirror_column_types(mirror->queue, mirror_columns(mirror->queue)))
-		keys->columns = lappend(keys->columns, initArrayResult(type, keys->context, false));
+		keys->columns = lappend(keys->columns, initArrayResult(type, context, false));
 	keys->time_index = get_attnum(mirror->queue, mirror->tiering_column) - MIRROR_FIRST_COLUMN;
 	keys->oldest = DT_NOEND;
 	keys->newest = DT_NOBEGIN;
-	keys->unlink = (MemoryContextCallback) {unlink_batch, &keys->node};
-	MemoryContextRegisterResetCallback(keys->context, &keys->unlink);
-	dlist_push_head(&batches, &keys->node);
 	MemoryContextSwitchTo(caller);
-	return keys;
 }
 
 /*
@@ -113,7 +82,7 @@ add_key(LateKeys *keys, TupleTableSlot *row, const AttrNumber *attnums)
 		bool		is_null;
 		Datum		value = slot_getattr(row, attnums == NULL ? i + 1 : attnums[i], &is_null);
 
-		(void) accumArrayResult(column, value, is_null, column->element_type, keys->context);
+		(void) accumArrayResult(column, value, is_null, column->element_type, keys->batch.context);
 		if (i != keys->time_index)
 			continue;
 		keys->oldest = Min(keys->oldest, boundary_from_datum(&keys->boundary, value));
@@ -169,7 +138,7 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 {
 	const Mirror *mirror = keys->mirror;
 	const Boundary *boundary = &keys->boundary;
-	LateKeys   *found = begin_batch(mirror->target, keys->command);
+	LateKeys   *found = palloc0(sizeof *found);
 	MirrorVersion version = refresh_find_version(mirror, state);
 	QueryScope	scope = {0};
 	Timestamp	end = Min(boundary->value, boundary_above(boundary, keys->newest));
@@ -179,10 +148,13 @@ find_in_lake(const LateKeys *keys, const MirrorState *state)
 								boundary_sql(boundary, "<", end),
 								batch_sql(&scope, keys), mirror_same_key_sql(&scope, mirror));
 
+	found->batch.context = CurrentMemoryContext;
+	init_batch(found, mirror->target, keys->command);
+
 	/* The transaction can be pinned to a version that lacks some cold rows. */
 	if (IsolationUsesXactSnapshot() && version_is_missing(&version))
 		refresh_check_snapshot(mirror, state);
-	(void) refresh_query_lake(mirror, select_keys(&scope, mirror, from), receive_key, found);
+	(void) cold_rows_query_lake(mirror, select_keys(&scope, mirror, from), receive_key, found);
 	return found;
 }
 
@@ -264,47 +236,26 @@ needs_check(const LateKeys *keys)
 	return keys->oldest < mirror_latest_boundary(mirror).value;
 }
 
-/* Raises 23505 if a cold row has one of the keys of a batch, and otherwise frees the batch. */
+/* CheckFunction: raises 23505 if a cold row has one of the LateKeys. */
 static void
-check_batch(LateKeys *keys)
+check_batch(PendingCheck *batch)
 {
-	MemoryContext caller = MemoryContextSwitchTo(keys->context);
+	LateKeys   *keys = (LateKeys *) batch;
+	MirrorState state;
+	LateKeys   *found;
 
-	/* Close the batch, so that the queries below do not check it again. */
-	keys->subtransaction = InvalidSubTransactionId;
-	if (needs_check(keys))
-	{
-		MirrorState state;
-		LateKeys   *found;
-
-		LockRelationOid(keys->mirror->target, AccessShareLock);
-		/* The same statement may have deleted the cold row. */
-		CommandCounterIncrement();
-		PushCopiedSnapshot(GetLatestSnapshot());
-		state = mirror_state_read(keys->mirror->target, GetActiveSnapshot());
-		keys->boundary = boundary_of(keys->mirror, &state);
-		found = find_in_lake(keys, &state);
-		if (found->oldest <= found->newest)
-			reject_cold_keys(found);
-		PopActiveSnapshot();
-		MemoryContextDelete(found->context);
-	}
-	MemoryContextSwitchTo(caller);
-	MemoryContextDelete(keys->context);
-}
-
-void
-late_rows_check(uint64 since)
-{
-	while (!dlist_is_empty(&batches))
-	{
-		LateKeys   *keys = dlist_head_element(LateKeys, node, &batches);
-
-		/* A subtransaction must not swallow the error of its parent. */
-		if (keys->number < since || keys->subtransaction < GetCurrentSubTransactionId())
-			break;
-		check_batch(keys);
-	}
+	if (!needs_check(keys))
+		return;
+	LockRelationOid(keys->mirror->target, AccessShareLock);
+	/* The same statement may have deleted the cold row. */
+	CommandCounterIncrement();
+	PushCopiedSnapshot(GetLatestSnapshot());
+	state = mirror_state_read(keys->mirror->target, GetActiveSnapshot());
+	keys->boundary = boundary_of(keys->mirror, &state);
+	found = find_in_lake(keys, &state);
+	if (found->oldest <= found->newest)
+		reject_cold_keys(found);
+	PopActiveSnapshot();
 }
 
 /* ---- entry points ---- */
@@ -313,28 +264,18 @@ void
 late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attnums,
 			  CommandId command)
 {
-	LateKeys   *keys = NULL;
-	dlist_iter	iter;
+	/* Attached rows are checked in another way, and so get their own batch. */
+	Oid			object = command == InvalidCommandId ? target : queue;
+	LateKeys   *keys = pending_check_find(check_batch, object);
 
-	dlist_foreach(iter, &batches)
-	{
-		LateKeys   *batch = dlist_container(LateKeys, node, iter.cur);
-
-		if (batch->subtransaction != GetCurrentSubTransactionId())
-			break;
-		if (batch->mirror->queue == queue &&
-			(batch->command == InvalidCommandId) == (command == InvalidCommandId))
-			keys = batch;
-	}
 	if (keys == NULL)
 	{
-		keys = begin_batch(target, command);
-		keys->subtransaction = GetCurrentSubTransactionId();
+		keys = pending_check_begin(check_batch, object, sizeof *keys);
+		init_batch(keys, target, command);
 	}
 	keys->command = Min(keys->command, command);
 	add_key(keys, row, attnums);
-	if (keys->context->mem_allocated > MAX_BATCH_BYTES)
-		check_batch(keys);
+	pending_check_limit(&keys->batch);
 }
 
 /* RowCallback: saves the key of an attached row for the check.  arg is the Mirror. */
@@ -349,22 +290,8 @@ receive_attached_key(TupleTableSlot *row, void *arg)
 void
 late_rows_check_attached(const Mirror *mirror, Oid relid)
 {
-	uint64		since = late_rows_batches;
+	uint64		since = pending_check_count;
 
 	mirror_visit_old_keys(mirror, relid, receive_attached_key);
-	late_rows_check(since);
-}
-
-/* Transaction callback: checks the remaining batches before COMMIT or PREPARE. */
-static void
-end_transaction(XactEvent event, void *arg)
-{
-	if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
-		late_rows_check(0);
-}
-
-void
-late_rows_init(void)
-{
-	RegisterXactCallback(end_transaction, NULL);
+	pending_check_run(since);
 }

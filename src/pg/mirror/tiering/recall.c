@@ -21,9 +21,9 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/recall.h"
@@ -48,7 +48,7 @@ fill_gap(const Recall *self, Oid parent, TimeSpan gap)
 								  boundary_sql(boundary, "<", gap.to));
 	const char *name;
 
-	if (gap.from >= gap.to || refresh_count_cold_rows(self->mirror, &(QueryScope) {0}, in_gap) == 0)
+	if (gap.from >= gap.to || cold_rows_count(self->mirror, &(QueryScope) {0}, in_gap) == 0)
 		return;
 	name = ChooseRelationName(get_rel_name(parent), NULL, "cold", schema, false);
 	ddl_run(psprintf("CREATE TABLE %s PARTITION OF %s FOR VALUES FROM (%s) TO (%s) USING heap",
@@ -143,7 +143,6 @@ recall_cold_rows(const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, NULL);
 	Recall		self = {.mirror = mirror, .boundary = boundary_of(mirror, &state)};
-	MirrorWriter writer = {.mirror = mirror, .number = MIRROR_COLD_CHANGE, .reads_cold_rows = true};
 	List	   *dropped = list_difference(mirror_columns(mirror->target),
 										  mirror_columns(mirror->source));
 	SavedIdentity caller;
@@ -177,7 +176,7 @@ recall_cold_rows(const Mirror *mirror)
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	if (self.boundary.value != DT_NOBEGIN || mirror_is_being_restored(mirror))
-		mirror_writer_run(&writer, insert_rows, &self);
+		cold_rows_read(mirror, insert_rows, &self);
 	PopActiveSnapshot();
 	identity_restore(&caller);
 	return self.rows;

@@ -11,6 +11,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/mirror/mirror_state.h"
@@ -36,7 +37,7 @@ may_repeat_rows(const Mirror *mirror)
 	sql = psprintf("SELECT FROM (%s INTERSECT %s) s LIMIT 1",
 				   boundary_rows_sql(&scope, mirror->source, time, &boundary),
 				   boundary_rows_sql(&scope, mirror->target, time, &boundary));
-	return refresh_query_lake(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0;
+	return cold_rows_query_lake(mirror, internal_select(&scope, sql, NIL), NULL, NULL) > 0;
 }
 
 /* Records that the lake table's last refresh is the one to continue from. */

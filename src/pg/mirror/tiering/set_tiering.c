@@ -26,6 +26,7 @@
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/tiering/tiering_choice.h"
+#include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/transparency.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/audit.h"
@@ -387,9 +388,9 @@ store_policy(FunctionCallInfo fcinfo)
 		audit_access(mirror->target, ACL_DELETE);
 	if (!was_tiered)
 		mirror_check_tiering_key(mirror, false);
-	if (mirror->keep_local != NULL || !was_tiered)
-		eviction_check(mirror);
 	tiering_choose_transparency(mirror, fcinfo->args[ARG_TRANSPARENT], !was_tiered);
+	if (mirror->keep_local != NULL || mirror->keep_lake != NULL || !was_tiered)
+		tiering_check_limits(mirror);
 	if (mirror->is_transparent && !was_transparent)
 		transparency_check_new(mirror);
 	/* Counting can be slow, so it precedes the locks that block writers. */
@@ -408,7 +409,7 @@ store_policy(FunctionCallInfo fcinfo)
 		ereport(NOTICE,
 				errmsg("statements that might need cold rows of table \"%s\" will fail while the lake is unreachable",
 					   get_rel_name(mirror->source)));
-	if (is_first)
+	if (is_first && !mirror->is_transparent)
 		tiering_warn_of_constraints(mirror->source);
 	state = mirror_state_read(mirror->target, NULL);
 	state.tiering.resume_at = state.tiering.expired_at = 0;

@@ -18,16 +18,18 @@
 #include "utils/syscache.h"
 
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/transparent/expand_tables.h"
+#include "pg/mirror/transparent/upsert_recall.h"
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
+#include "pg/util/system_scan.h"
 
 typedef struct ExpandWalk
 {
 	Expansion	result;
-	ParamListInfo parameters;
 	List	   *outer;			/* the Querys around the current node */
 	List	   *functions;		/* the OIDs of those that are being inlined */
 	int			tables;			/* transparent ones seen so far */
@@ -52,6 +54,21 @@ sql_function_of(const RangeTblEntry *rte)
 }
 
 /*
+ * Returns a copy of an entry's only function, with its arguments in order and its defaults filled
+ * in.  They are not simplified, since the call may be in a branch that never runs.
+ */
+static List *
+with_all_arguments(const List *functions)
+{
+	RangeTblFunction *copy = copyObjectImpl(linitial(functions));
+	FuncExpr   *call = (FuncExpr *) copy->funcexpr;
+
+	call->args = expand_function_arguments(call->args, false, call->funcresulttype,
+										   system_cached_row(PROCOID, call->funcid));
+	return list_make1(copy);
+}
+
+/*
  * Inlines an SQL function in FROM, as preprocess_function_rtes() would, if its body has a
  * transparent table.  A function that cannot be inlined is recorded as declined.
  */
@@ -65,12 +82,9 @@ expand_function(ExpandWalk *walk, Query *query, RangeTblEntry *rte)
 	Query	   *body;
 
 	if (walk->result.inlined == NULL)
-	{
 		walk->result.inlined = makeNode(PlannerGlobal);
-		walk->result.inlined->boundParams = walk->parameters;
-	}
 	root.glob = walk->result.inlined;
-	call.functions = (List *) eval_const_expressions(&root, (Node *) rte->functions);
+	call.functions = with_all_arguments(rte->functions);
 	body = list_member_oid(walk->functions, function) ? NULL : compat_inline_function(&root, &call);
 	if (body == NULL)
 	{
@@ -111,6 +125,7 @@ expand_query(ExpandWalk *walk, Query *query)
 	walk->tables += own_tables;
 	if (own_tables > 0)
 		replace_read_tables(query);
+	upsert_recall_add(query);
 	if (walk->tables > 0)
 		walk->result.has_checks |= write_checks_add(query, walk->outer);
 }
@@ -131,38 +146,55 @@ starts_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/*
- * Is this a table by which the server checks a foreign key, carries out its action, or makes the
- * first copy for a subscription?  Those queries name a partitioned table without ONLY.  Only their
- * text tells them apart, and whoever imitates that gains no more than by writing ONLY.
- */
+/* Is this the query by which the server validates a foreign key? */
 static bool
-is_named_by_server(const RangeTblEntry *rte, const char *text)
+validates_reference(const char *text)
 {
-	const char *alias = rte->eref->aliasname;
+	return starts_with(text, "SELECT fk.\"") && strstr(text, " pk ON ( pk.\"") != NULL;
+}
 
-	if (starts_with(text, "SELECT fk.\""))
-		return (strcmp(alias, "fk") == 0 || strcmp(alias, "pk") == 0) &&
-			strstr(text, " pk ON ( pk.\"") != NULL;
-	if (starts_with(text, "COPY (SELECT "))
-		return am_walsender;
+/* Is this a query by which the server checks a reference, or carries out its action? */
+static bool
+enforces_reference(const char *text)
+{
 	return InNoForceRLSOperation() && strstr(text, " OPERATOR(") != NULL &&
 		(starts_with(text, "SELECT 1 FROM ") || starts_with(text, "UPDATE ") ||
 		 starts_with(text, "DELETE FROM "));
 }
 
-Expansion
-expand_transparent_tables(Query *statement, const char *text, ParamListInfo parameters)
+/*
+ * Decides whether a transparent table's entry in one of the server's own queries covers the cold
+ * rows.  Only their text tells those queries apart, and imitating it gains no access.
+ *
+ * Foreign keys cover all rows, although their queries say ONLY.  The exception is the referencing
+ * table during ALTER TABLE, whose mirror may not have its columns yet; cold_constraints.c repeats
+ * that query.  The first copy for a subscription has only the hot rows, as COPY of the table does.
+ */
+static void
+adjust_server_entry(RangeTblEntry *rte, const char *text)
 {
-	ExpandWalk	walk = {.parameters = parameters};
+	bool		is_validation = validates_reference(text);
+	bool		is_early = is_validation && strcmp(rte->eref->aliasname, "fk") == 0 &&
+		!cold_constraints_are_being_verified();
+
+	if (is_early || (am_walsender && starts_with(text, "COPY (SELECT ")))
+		rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+	else if (is_validation || enforces_reference(text))
+		rte->inh = true;
+}
+
+Expansion
+expand_transparent_tables(Query *statement, const char *text)
+{
+	ExpandWalk	walk = {0};
 
 	if (!transparency_is_in_use())
 		return (Expansion) {.is_skipped = true};
 	foreach_node(RangeTblEntry, rte, statement->rtable)
 	{
-		if (rte->relkind == RELKIND_PARTITIONED_TABLE && text != NULL &&
-			is_named_by_server(rte, text))
-			rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+		if (text != NULL && rte->rtekind == RTE_RELATION && rte->enrname == NULL &&
+			transparent_mirror(rte->relid) != NULL)
+			adjust_server_entry(rte, text);
 	}
 	expand_node((Node *) statement, &walk);
 	return walk.result;

@@ -18,10 +18,9 @@ typedef struct Expansion
 
 /*
  * Makes a statement read the cold rows of its transparent tables, and check its changes of them.
- * text and parameters are those of the planner, and may be NULL.  Locks the mirrors.
+ * text is the statement's, and may be NULL.  Locks the mirrors.
  */
-extern Expansion expand_transparent_tables(Query *statement, const char *text,
-										   ParamListInfo parameters);
+extern Expansion expand_transparent_tables(Query *statement, const char *text);
 
 /* Plans the expanded statement, and makes the plan depend on the functions that were inlined. */
 extern PlannedStmt *expansion_plan(const Expansion *expansion, planner_hook_type planner,

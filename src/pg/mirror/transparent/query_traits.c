@@ -35,8 +35,8 @@ note_entry(TraitWalk *walk, const RangeTblEntry *rte)
 	{
 		walk->traits.uses_cte = true;
 
-		/* The work table of a recursive query changes like an outer value. */
-		walk->traits.uses_outer_level |= rte->self_reference;
+		/* Inside a recursive query, its work table changes like an outer value. */
+		walk->traits.uses_outer_level |= rte->self_reference && rte->ctelevelsup > walk->depth;
 	}
 
 	/* TABLESAMPLE is random, but on a foreign table it selects a version. */
@@ -61,7 +61,7 @@ find_traits(Node *node, void *arg)
 	{
 		Query	   *query = (Query *) node;
 
-		traits->has_effects |= query->hasForUpdate;
+		traits->has_effects |= query->hasForUpdate || query->commandType != CMD_SELECT;
 		traits->has_limit |= query->limitCount != NULL || query->limitOffset != NULL ||
 			query->hasDistinctOn;
 		walk->depth++;
@@ -90,6 +90,18 @@ query_traits(Node *node)
 	else
 		find_traits(node, &walk);
 	return walk.traits;
+}
+
+List *
+query_conjuncts(Node *qual)
+{
+	List	   *parts = NIL;
+
+	if (qual == NULL || !is_andclause(qual))
+		return qual == NULL ? NIL : list_make1(qual);
+	foreach_ptr(Node, part, ((BoolExpr *) qual)->args)
+		parts = list_concat(parts, query_conjuncts(part));
+	return parts;
 }
 
 typedef struct CtidWalk

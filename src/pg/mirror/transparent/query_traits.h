@@ -8,7 +8,7 @@
 
 typedef struct QueryTraits
 {
-	bool		has_effects;	/* is it volatile, or does it lock rows? */
+	bool		has_effects;	/* is it volatile, or does it touch rows? */
 	bool		has_limit;		/* then another plan may choose other rows */
 
 	/* Does it use a value of the level that it belongs to, or of one above? */
@@ -22,6 +22,9 @@ typedef struct QueryTraits
  * security policies are ignored, since no plan promises how often it evaluates them.
  */
 extern QueryTraits query_traits(Node *node);
+
+/* Returns the conditions that a qual joins with AND, at any depth.  qual may be NULL. */
+extern List *query_conjuncts(Node *qual);
 
 /* Does a query use the ctid of one of its entries only as an operand of "="? */
 extern bool query_only_equates_ctid(Query *query, Index rtindex);

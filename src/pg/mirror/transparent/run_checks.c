@@ -3,39 +3,19 @@
  */
 #include "postgres.h"
 
+#include "access/tableam.h"
 #include "executor/executor.h"
-#include "executor/instrument.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
-#include "utils/lsyscache.h"
 #include "utils/portal.h"
-#include "utils/snapmgr.h"
 
+#include "pg/mirror/tiering/row_recall.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/run_checks.h"
-#include "pg/mirror/transparent/tier_union.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
-#include "pg/util/internal_query.h"
-#include "pg/util/runtime_pg.h"
 
 StaticAssertDecl(sizeof CHECK_PREFIX > NAMEDATALEN, "a column could have the name of a check");
-
-/*
- * Raises 55000 for a cold row that a check has found.  is_partial says that the check has left out
- * some conditions.
- */
-[[noreturn]] static void
-reject_cold_row(Oid source, bool is_partial)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot change or lock a cold row of table \"%s\"", get_rel_name(source)),
-			is_partial ?
-			errdetail("A cold row satisfies those conditions of the statement that can be evaluated in advance.  Volatile and correlated ones cannot.") :
-			0,
-			transparency_change_hint(transparent_mirror(source)));
-}
 
 /*
  * Raises 0A000 if the named cursor has no locking clause.  A cursor with one has passed a check of
@@ -79,147 +59,164 @@ check_name(const Plan *plan)
 	return name != NULL && strncmp(name, CHECK_PREFIX, strlen(CHECK_PREFIX)) == 0 ? name : NULL;
 }
 
-/* Plans the search of a table for a hot row.  The parameters are the key in the row of a check. */
-static PlannedStmt *
-plan_hot_row(Oid source, TupleDesc row)
-{
-	List	   *key = NIL;
-
-	for (int i = 1; i < row->natts; i++)
-	{
-		Param	   *value = makeNode(Param);
-
-		value->paramkind = PARAM_EXTERN;
-		value->paramid = i;
-		value->paramtype = TupleDescAttr(row, i)->atttypid;
-		value->paramtypmod = TupleDescAttr(row, i)->atttypmod;
-		value->paramcollid = TupleDescAttr(row, i)->attcollation;
-		value->location = -1;
-		key = lappend(key, value);
-	}
-	return internal_plan(tier_select_hot_row(transparent_mirror(source), key, NIL));
-}
-
-/* Runs a plan from plan_hot_row() for a row of a check, and returns true if it finds the key. */
 static bool
-is_hot(PlannedStmt *plan, TupleTableSlot *row, Snapshot snapshot)
+starts_with(const char *name, const char *kind)
 {
-	ParamListInfo key = makeParamList(row->tts_tupleDescriptor->natts - 1);
-	QueryDesc  *search;
-	bool		is_found;
-
-	slot_getallattrs(row);
-	for (int i = 1; i <= key->numParams; i++)
-	{
-		key->params[i - 1] = (ParamExternData)
-		{
-			.value = row->tts_values[i],
-				.isnull = row->tts_isnull[i],
-				.ptype = TupleDescAttr(row->tts_tupleDescriptor, i)->atttypid
-		};
-	}
-	PushActiveSnapshot(snapshot);
-	search = CreateQueryDesc(plan, INTERNAL_QUERY_TEXT, GetActiveSnapshot(), InvalidSnapshot,
-							 None_Receiver, key, NULL, 0);
-	ExecutorStart(search, EXEC_FLAG_SKIP_TRIGGERS);
-	compat_executor_run(search);
-	is_found = search->estate->es_processed > 0;
-	ExecutorFinish(search);
-	ExecutorEnd(search);
-	FreeQueryDesc(search);
-	PopActiveSnapshot();
-	pfree(key);
-	return is_found;
+	return strncmp(name, kind, strlen(kind)) == 0;
 }
 
-/* Returns the first row of a check, passing over those whose keys belong to hot rows. */
-static TupleTableSlot *
-first_result(PlanState *subplan)
-{
-	TupleTableSlot *row = ExecProcNode(subplan);
-	PlannedStmt *search;
-	bool		is_null;
-
-	if (TupIsNull(row) || row->tts_tupleDescriptor->natts == 1)
-		return row;
-	search = plan_hot_row(DatumGetObjectId(slot_getattr(row, 1, &is_null)),
-						  row->tts_tupleDescriptor);
-	while (!TupIsNull(row) && is_hot(search, row, subplan->state->es_snapshot))
-		row = ExecProcNode(subplan);
-	return row;
-}
-
-/* Runs the check with this name, and raises an error if it finds a cold row or an unsafe cursor. */
-static void
-run_check(PlanState *subplan, const char *name)
-{
-	MemoryContext caller = MemoryContextSwitchTo(subplan->state->es_query_cxt);
-	TupleTableSlot *row = first_result(subplan);
-	bool		is_null = true;
-	Datum		value = TupIsNull(row) ? 0 : slot_getattr(row, 1, &is_null);
-
-	if (!is_null && strcmp(name, CURSOR_CHECK) == 0)
-		check_cursor(TextDatumGetCString(value));
-	else if (!is_null)
-		reject_cold_row(DatumGetObjectId(value), strcmp(name, PARTIAL_CHECK) == 0);
-	MemoryContextSwitchTo(caller);
-	injection_point("cold-rows-checked");
-}
-
-void
-write_checks_prepare(QueryDesc *query)
-{
-	foreach_ptr(const Plan, subplan, query->plannedstmt->subplans)
-	{
-		if (strings_equal(check_name(subplan), RESERVE_CHECK))
-			query->instrument_options |= INSTRUMENT_ROWS;
-	}
-}
-
-void
-write_checks_run(QueryDesc *query)
-{
-	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
-	{
-		const char *name = subplan == NULL ? NULL : check_name(subplan->plan);
-
-		if (name == NULL)
-			continue;
-		mark_as_run(query->estate, subplan);
-		if (strcmp(name, RESERVE_CHECK) != 0)
-			run_check(subplan, name);
-	}
-}
-
-/* Returns the number of rows that an instrumented node has returned so far, in all loops. */
-static double
-rows_returned(const PlanState *node)
-{
-	return node->instrument->ntuples + node->instrument->tuplecount;
-}
-
-/* Plan walker: returns true if a LockRows node has passed over a row of its input. */
+/* Must a check wait until the statement has its final snapshot, or is about to run? */
 static bool
-has_passed_row(PlanState *node, void *arg)
+is_late(const char *name)
 {
-	if (IsA(node, LockRowsState) && rows_returned(outerPlanState(node)) > rows_returned(node))
-		return true;
-	return planstate_tree_walker(node, has_passed_row, NULL);
+	return strstr(name, LATE_SUFFIX) != NULL || starts_with(name, CURSOR_CHECK);
+}
+
+/* The state of one pass over a statement's checks */
+typedef struct CheckRun
+{
+	QueryDesc  *query;
+	int64		recalled;		/* by the last ROWS_CHECK and its reserve */
+	bool		has_found_rows;
+	bool		needs_reserve;	/* has that check run out of rows? */
+} CheckRun;
+
+/* Begins a recall for the table and the policy in a row of a check. */
+static RowRecall *
+begin_recall(const CheckRun *run, TupleTableSlot *row)
+{
+	WriteStatement *statement = write_statement_of(run->query);
+	const Mirror *mirror = transparent_mirror(DatumGetObjectId(row->tts_values[CHECK_SOURCE]));
+
+	if (statement == NULL || mirror == NULL)
+		elog(ERROR, "statement cannot recall rows");
+	return row_recall_begin(statement, mirror, run->query->snapshot,
+							DatumGetInt32(row->tts_values[CHECK_WAIT_POLICY]));
 }
 
 /*
- * Runs each RESERVE_CHECK if a row has been passed over.  Repeating that is harmless: a check that
- * has run is finished, and its Limit node returns nothing further.
+ * Recalls the cold rows that a check returns.  Returns false if the snapshot is outdated.
+ *
+ * With LIMIT, only the rows that this statement has inserted count.  It might pass over any other,
+ * if that is locked or has changed, and then reach a cold row.
  */
-void
-write_checks_repeat(QueryDesc *query)
+static bool
+recall_rows(CheckRun *run, PlanState *check)
 {
+	RowRecall  *recall = NULL;
+	int64		wanted = PG_INT64_MAX;
+	int64		seen = 0;
+	TupleTableSlot *row;
+
+	while (run->recalled < wanted && (recall == NULL || !row_recall_is_outdated(recall)))
+	{
+		row = ExecProcNode(check);
+		if (TupIsNull(row))
+			break;
+		slot_getallattrs(row);
+		seen++;
+		if (recall == NULL)
+			recall = begin_recall(run, row);
+		if (row->tts_isnull[CHECK_WANTED])
+		{
+			row_recall_later(recall, row->tts_values[CHECK_ROW]);
+			continue;
+		}
+		wanted = DatumGetInt64(row->tts_values[CHECK_WANTED]);
+		if (wanted > 0)
+			run->recalled += row_recall_now(recall, row->tts_values[CHECK_ROW]);
+	}
+	run->has_found_rows = seen > 0;
+	run->needs_reserve = run->recalled < wanted && seen - SPARE_ROWS >= wanted;
+	return recall == NULL || row_recall_end(recall);
+}
+
+/* Runs the check with this name.  Returns false if the snapshot is outdated. */
+static bool
+run_check(CheckRun *run, PlanState *check, const char *name)
+{
+	TupleTableSlot *row;
+	bool		is_null = true;
+	Datum		cursor = 0;
+
+	if (starts_with(name, RESERVE_CHECK))
+		return !run->needs_reserve || recall_rows(run, check);
+	if (starts_with(name, ROWS_CHECK))
+	{
+		run->recalled = 0;
+		return recall_rows(run, check);
+	}
+	row = ExecProcNode(check);
+	if (!TupIsNull(row))
+		cursor = slot_getattr(row, 1, &is_null);
+	if (!is_null)
+		check_cursor(TextDatumGetCString(cursor));
+	return true;
+}
+
+/*
+ * Plan walker: makes the bitmap scans that have yet to run look at the size of their tables again.
+ * Older servers note it when the executor starts, and would skip the pages that a recall has added.
+ */
+static bool
+see_new_pages(PlanState *node, void *arg)
+{
+	const BitmapHeapScanState *scan = (const BitmapHeapScanState *) node;
+
+	if (node == NULL)
+		return false;
+	if (IsA(node, BitmapHeapScanState) && !scan->initialized && scan->ss.ss_currentScanDesc != NULL)
+		table_rescan(scan->ss.ss_currentScanDesc, NULL);
+	return planstate_tree_walker(node, see_new_pages, NULL);
+}
+
+/* Runs either the late checks or the others.  Returns false if the snapshot is outdated. */
+static bool
+run_checks(QueryDesc *query, bool late)
+{
+	CheckRun	run = {.query = query};
+
 	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
 	{
-		if (subplan == NULL || !strings_equal(check_name(subplan->plan), RESERVE_CHECK) ||
-			!ScanDirectionIsForward(query->estate->es_direction))
+		const char *name = subplan == NULL ? NULL : check_name(subplan->plan);
+		MemoryContext caller;
+		bool		is_current;
+
+		if (name == NULL || is_late(name) != late)
 			continue;
-		if (has_passed_row(query->planstate, NULL))
-			run_check(subplan, RESERVE_CHECK);
+		caller = MemoryContextSwitchTo(query->estate->es_query_cxt);
+		is_current = run_check(&run, subplan, name);
+		MemoryContextSwitchTo(caller);
+		if (!is_current)
+			return false;
+		if (run.has_found_rows)
+			(void) see_new_pages(query->planstate, NULL);
+		injection_point("cold-rows-checked");
 	}
+	return true;
+}
+
+/* Marks all checks as run, so that one which evaluates part of the statement runs no other. */
+static void
+disarm_checks(QueryDesc *query)
+{
+	foreach_ptr(const PlanState, subplan, query->estate->es_subplanstates)
+	{
+		if (subplan != NULL && check_name(subplan->plan) != NULL)
+			mark_as_run(query->estate, subplan);
+	}
+}
+
+bool
+write_checks_start(QueryDesc *query)
+{
+	disarm_checks(query);
+	return run_checks(query, false);
+}
+
+void
+write_checks_finish(QueryDesc *query)
+{
+	if (!run_checks(query, true))
+		row_recall_throw_outdated();
 }

@@ -8,25 +8,39 @@
 
 /*
  * The names of the checks' first columns, by which their plans are found.  They are longer than any
- * identifier.  That column holds the name of a cursor for CURSOR_CHECK, or else a table's OID.  Any
- * further columns are the key of an old row, which counts only if the table has no hot row with it.
+ * identifier.  LATE_SUFFIX marks a check that has side effects, and so cannot be repeated.
  */
 #define CHECK_PREFIX	"lakefdw: the statement must not miss any cold row of a transparent table: "
-#define EXACT_CHECK		CHECK_PREFIX "all conditions"
-#define PARTIAL_CHECK	CHECK_PREFIX "some conditions"
-#define RESERVE_CHECK	CHECK_PREFIX "beyond the limit"
+#define ROWS_CHECK		CHECK_PREFIX "rows"
+#define RESERVE_CHECK	CHECK_PREFIX "further rows"
 #define CURSOR_CHECK	CHECK_PREFIX "cursor"
+#define LATE_SUFFIX		", late"
 
-/* Requests the row counts that write_checks_repeat() needs.  Call this before ExecutorStart(). */
-extern void write_checks_prepare(QueryDesc *query);
+/* The columns of the checks for rows, counting from 0.  CURSOR_CHECK has only a cursor's name. */
+enum
+{
+	CHECK_SOURCE,				/* the table's OID */
+	CHECK_ROW,					/* an old row, hot or cold */
+	CHECK_WANTED,				/* how many to recall; null for all */
+	CHECK_WAIT_POLICY
+};
 
 /*
- * Runs the checks of a plan, before its first row.  Raises 55000 if one finds a cold row, and 0A000
- * for WHERE CURRENT OF a cursor that could be on one.
+ * A check that wants only some rows returns up to this many more, in case some are hot or are
+ * skipped.  If that is not enough, the RESERVE_CHECK that follows it returns all.
  */
-extern void write_checks_run(QueryDesc *query);
+#define SPARE_ROWS 100
 
-/* Checks the rows beyond a LIMIT too, if a locking clause has passed over a row by now. */
-extern void write_checks_repeat(QueryDesc *query);
+/*
+ * Runs the checks of a started plan that can be repeated, and recalls the rows that they find.
+ * Returns false if the statement needs a new snapshot.  Raises the errors of row_recall.h.
+ */
+extern bool write_checks_start(QueryDesc *query);
+
+/*
+ * Runs the other checks, before the plan's first row.  Raises 40001 where write_checks_start()
+ * would return false, and 0A000 for WHERE CURRENT OF a cursor that could be on a cold row.
+ */
+extern void write_checks_finish(QueryDesc *query);
 
 #endif							/* LAKE_RUN_CHECKS_H */

@@ -28,6 +28,7 @@
 #include "utils/rel.h"
 
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/key_lookup.h"
 #include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/planner/plan.h"
@@ -48,6 +49,7 @@ typedef struct TierUnion
 	const Mirror *mirror;
 	bool		has_any_ctid;	/* will any ctid do that no hot row has? */
 	Relation	source;
+	Expr	   *boundary;		/* see key_lookup_boundary() */
 	List	   *columns;		/* the Vars that the query uses, with varno 1 */
 } TierUnion;
 
@@ -179,74 +181,24 @@ source_constant(const Mirror *mirror)
 							  ObjectIdGetDatum(mirror->source), false, true);
 }
 
-/* Returns "time < boundary". */
-static Expr *
-below_boundary(const Mirror *mirror, const Var *column)
-{
-	Expr	   *time = base_value((const Node *) column);
-	Oid			type = exprType((Node *) time);
-	Oid			function = transparency_boundary_function();
-	List	   *arguments = list_make2(source_constant(mirror),
-									   makeNullConst(type, -1, InvalidOid));
-	FuncExpr   *boundary = makeFuncExpr(function, type, arguments, InvalidOid, InvalidOid,
-										COERCE_EXPLICIT_CALL);
-
-	return (Expr *) internal_comparison((Node *) time, BTLessStrategyNumber, (Node *) boundary,
-										InvalidOid);
-}
-
 /* Returns "time < boundary" for the source or the mirror, with range table index 1. */
 static Expr *
-is_old(const Mirror *mirror, Oid relid)
+is_old(const TierUnion *self, Oid relid)
 {
-	return below_boundary(mirror, column_var(relid, mirror->tiering_column));
-}
+	Expr	   *time = base_value((const Node *) column_var(relid, self->mirror->tiering_column));
 
-/* ---- cold rows ---- */
-
-List *
-tier_key_columns(const Mirror *mirror, Index rtindex)
-{
-	List	   *key = list_make1(column_var(mirror->source, mirror->tiering_column));
-
-	foreach_node(String, name, mirror->has_key ? mirror_columns(mirror->queue) : NIL)
-		key = list_append_unique(key, column_var(mirror->source, name->sval));
-	ChangeVarNodes((Node *) key, 1, rtindex, 0);
-	return key;
+	return (Expr *) internal_comparison((Node *) time, BTLessStrategyNumber,
+										copyObjectImpl(self->boundary), InvalidOid);
 }
 
 Query *
-tier_select_hot_row(const Mirror *mirror, const List *key, List *quals)
+tier_select_from_source(const Mirror *mirror, const List *exprs, Expr *qual)
 {
-	ListCell   *column;
-	ListCell   *value;
+	RangeTblEntry *rte = table_entry(mirror->source, INTERNAL_ENTRY_NAME);
 
-	forboth(column, tier_key_columns(mirror, 1), value, key)
-		quals = lappend(quals,
-						internal_comparison((Node *) base_value(lfirst(column)),
-											BTEqualStrategyNumber,
-											(Node *) base_value(lfirst(value)),
-											lfirst_node(Var, column)->varcollid));
-	return select_as_owner(table_entry(mirror->source, INTERNAL_ENTRY_NAME), NIL,
-						   make_ands_explicit(quals));
-}
-
-Expr *
-tier_is_cold(const Mirror *mirror, const List *key)
-{
-	List	   *outer_key = copyObjectImpl(key);
-	SubLink    *exists = makeNode(SubLink);
-	Expr	   *below = below_boundary(mirror, linitial(key));
-
-	/* Count every old row as cold while a restore has yet to create the key. */
-	if (!mirror->has_key)
-		return below;
-	IncrementVarSublevelsUp((Node *) outer_key, 1, 0);
-	exists->subLinkType = EXISTS_SUBLINK;
-	exists->location = -1;
-	exists->subselect = (Node *) tier_select_hot_row(mirror, outer_key,
-													 list_make1(is_old(mirror, mirror->source)));
-	return make_andclause(list_make2(below, make_notclause((Expr *) exists)));
+	rte->inh = true;
+	rte->enrname = NULL;
+	return select_as_owner(rte, exprs, qual);
 }
 
 /* ---- the mirror's columns ---- */
@@ -363,20 +315,30 @@ for_mirror(TierUnion *self, Node *node)
 /* ---- the subquery ---- */
 
 /*
- * Returns the arm of the union that reads the mirror, under the source's policies.  Its last column
- * tells whether a row is below the boundary.
+ * Returns a query for self->columns, followed by "more", in the mirror under the source's policies.
+ * marker is one of those in replica.h.
  */
 static Query *
-lake_arm(TierUnion *self, List *policies)
+select_from_mirror(TierUnion *self, const char *marker, List *policies, List *more, Expr *qual)
 {
-	const Mirror *mirror = self->mirror;
-	RangeTblEntry *rte = table_entry(mirror->target, REPLICA_OLD_ROWS);
+	RangeTblEntry *rte = table_entry(self->mirror->target, marker);
 	List	   *values = NIL;
 
 	foreach_node(Var, var, self->columns)
 		values = lappend(values, mirror_value(self, var));
 	rte->securityQuals = (List *) for_mirror(self, (Node *) policies);
-	return select_as_owner(rte, lappend(values, is_old(mirror, mirror->target)), NULL);
+	return select_as_owner(rte, list_concat(values, more), qual);
+}
+
+/*
+ * Returns the arm of the union that reads the mirror.  Its last column tells whether a row is below
+ * the boundary.
+ */
+static Query *
+lake_arm(TierUnion *self, List *policies)
+{
+	return select_from_mirror(self, REPLICA_OLD_ROWS, policies,
+							  list_make1(is_old(self, self->mirror->target)), NULL);
 }
 
 /*
@@ -389,7 +351,7 @@ source_arm(const TierUnion *self, const Query *query, RangeTblEntry *rte, List *
 	BooleanTest *is_recent = makeNode(BooleanTest);
 	Query	   *arm;
 
-	is_recent->arg = is_old(self->mirror, self->mirror->source);
+	is_recent->arg = is_old(self, self->mirror->source);
 	is_recent->booltesttype = IS_NOT_TRUE;
 	is_recent->location = -1;
 	rte->securityQuals = policies;
@@ -519,20 +481,14 @@ all_rows(TierUnion *self, Query *query, Index rtindex, List *policies)
 	return tier_subquery_entry(name_columns(self, wanted), rte->eref->aliasname);
 }
 
-/* Returns the entry for the cold rows of a table. */
+/* Returns the entry for the old rows that the lake has. */
 static RangeTblEntry *
-cold_rows(TierUnion *self, const RangeTblEntry *rte, List *policies)
+old_rows(TierUnion *self, const RangeTblEntry *rte, List *policies)
 {
-	List	   *key = tier_key_columns(self->mirror, 1);
-	Query	   *old;
-	Query	   *cold;
+	Query	   *old = select_from_mirror(self, REPLICA_COLD_ROWS, policies, NIL,
+										 is_old(self, self->mirror->target));
 
-	foreach_node(Var, var, key)
-		var->varattno = var->varattnosyn = use_column(self, var);
-	old = name_columns(self, lake_arm(self, policies));
-	cold = tier_select(tier_subquery_entry(old, rte->eref->aliasname),
-					   list_delete_last(output_vars(old)), tier_is_cold(self->mirror, key));
-	return tier_subquery_entry(name_columns(self, cold), rte->eref->aliasname);
+	return tier_subquery_entry(name_columns(self, old), rte->eref->aliasname);
 }
 
 int
@@ -578,26 +534,6 @@ check_entry(const Query *query, RangeTblEntry *rte)
 	plan_check_privileges(query, rte);
 }
 
-Query *
-tier_select_old_rows(Query *query, const Mirror *mirror, List *exprs)
-{
-	TierUnion	self = {.mirror = mirror, .has_any_ctid = query_only_equates_ctid(query, 1)};
-	RangeTblEntry *source = linitial(query->rtable);
-	RangeTblEntry *rte;
-	Node	   *quals;
-
-	Assert(list_length(query->rtable) == 1);
-	check_entry(query, source);
-	self.source = table_open(mirror->source, NoLock);
-	rte = table_entry(mirror->target, REPLICA_COLD_ROWS);
-	rte->securityQuals = (List *) for_mirror(&self, (Node *) source->securityQuals);
-	quals = make_and_qual(for_mirror(&self, query->jointree->quals),
-						  (Node *) is_old(mirror, mirror->target));
-	exprs = (List *) for_mirror(&self, (Node *) exprs);
-	table_close(self.source, NoLock);
-	return select_as_owner(rte, exprs, (Expr *) quals);
-}
-
 void
 tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows)
 {
@@ -606,13 +542,14 @@ tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows r
 	List	   *policies = copyObject(rte->securityQuals);
 
 	check_entry(query, rte);
+	self.boundary = key_lookup_boundary(mirror, query, rtindex);
 	ChangeVarNodes((Node *) policies, rtindex, 1, 0);
-	self.has_any_ctid = rows == TIER_COLD_ROWS && query_only_equates_ctid(query, rtindex);
+	self.has_any_ctid = rows == TIER_OLD_ROWS && query_only_equates_ctid(query, rtindex);
 	rte->securityQuals = NIL;
 	*query = *(Query *) replace_rte_variables((Node *) query, rtindex, 0, renumber_var, &self,
 											  NULL);
-	if (rows == TIER_COLD_ROWS)
-		rte = cold_rows(&self, rt_fetch(rtindex, query->rtable), policies);
+	if (rows == TIER_OLD_ROWS)
+		rte = old_rows(&self, rt_fetch(rtindex, query->rtable), policies);
 	else
 		rte = all_rows(&self, query, rtindex, policies);
 	lfirst(list_nth_cell(query->rtable, rtindex - 1)) = rte;

@@ -13,7 +13,8 @@
 typedef enum TierRows
 {
 	TIER_ALL_ROWS,
-	TIER_COLD_ROWS
+	TIER_OLD_ROWS				/* the lake's below the boundary, hot or cold,
+								 * apart from the queued ones */
 } TierRows;
 
 /* Returns the mirror of the table that an entry names without ONLY, if that is transparent. */
@@ -21,18 +22,17 @@ extern Mirror *tier_union_mirror(const RangeTblEntry *rte);
 
 /*
  * Replaces the entry of a transparent table by a subquery for some of its rows, under the same
- * policies.  TIER_COLD_ROWS drops the entry's privilege checks.  All nodes of the query are
+ * policies.  TIER_OLD_ROWS drops the entry's privilege checks.  All nodes of the query are
  * replaced by copies.  Locks the mirror.  Raises 42501 if those fail, 0A000 for TABLESAMPLE, and
  * 55000 if the mirror lacks a column.
  */
 extern void tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows);
 
 /*
- * Returns a SELECT of exprs for the cold rows that satisfy the conditions and policies of a query.
- * It may also return hot rows below the boundary.  The transparent table must be the query's only
- * range table entry.  Locks and errors are those of tier_union_replace().
+ * Returns a SELECT from all rows of a transparent table, with its owner's privileges and without
+ * policies.  The table has range table index 1.
  */
-extern Query *tier_select_old_rows(Query *query, const Mirror *mirror, List *exprs);
+extern Query *tier_select_from_source(const Mirror *mirror, const List *exprs, Expr *qual);
 
 /*
  * Returns the index, from 0, of the column of a transparent table's UNION ALL that tells whether a
@@ -42,21 +42,6 @@ extern int	tier_union_condition(const RangeTblEntry *rte);
 
 /* Is this the entry of a transparent table's UNION ALL, which has become an append relation? */
 extern bool tier_union_is_entry(const RangeTblEntry *rte);
-
-/* Returns the Vars of a source's entry that identify a row, beginning with the tiering column. */
-extern List *tier_key_columns(const Mirror *mirror, Index rtindex);
-
-/*
- * Returns a query for the hot row that has these values of tier_key_columns(), and satisfies the
- * quals.  It has the owner's privileges, and no policies.
- */
-extern Query *tier_select_hot_row(const Mirror *mirror, const List *key, List *quals);
-
-/*
- * Returns a condition, with a SubLink, that the row with these values of tier_key_columns() is
- * cold.
- */
-extern Expr *tier_is_cold(const Mirror *mirror, const List *key);
 
 /* Returns a SELECT of some expressions from one range table entry.  qual may be NULL. */
 extern Query *tier_select(RangeTblEntry *rte, const List *exprs, Expr *qual);

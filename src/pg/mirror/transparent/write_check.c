@@ -1,8 +1,9 @@
 /*
- * Making a statement fail if it would change or lock a cold row of a transparent table.
+ * Finding the old rows of a transparent table that a statement will change or lock.
  *
- * The statement itself runs on the source alone, and would silently miss such a row.  So it gets a
- * subquery that repeats its FROM and WHERE clauses on the cold rows, under the same snapshot.
+ * The statement itself runs on the source alone, and would silently miss a cold row.  So it gets a
+ * subquery, its check, that repeats its FROM and WHERE clauses on the lake's old rows, under the
+ * same snapshot.  run_checks.c recalls those of them that are cold.
  *
  * 1. The subquery is an unused column of the statement, which makes it a subplan.  The executor
  * hook runs that, because the plan may never do so, as when all partitions have been pruned.
@@ -13,12 +14,7 @@
  * 3. Any other part that cannot be evaluated twice is left out, so the check may find too much, but
  * never too little.
  *
- * 4. A locking clause with LIMIT reaches only the first rows, unless some are locked or change in
- * the meantime.  So it gets one check for those, and another for all rows, in case that happens.
- *
- * 5. A row below the boundary is cold unless the source has it too.  Planning that anti-join would
- * take longer than an UPDATE by key.  So the check of a statement without joins only returns the
- * keys of the old rows, of which there are usually none, and the executor hook looks them up.
+ * 4. A locking clause with LIMIT needs at most that many cold rows, the first in its order.
  */
 #include "postgres.h"
 
@@ -26,6 +22,7 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parse_relation.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -40,6 +37,7 @@
 typedef struct Surroundings
 {
 	bool		may_read_ctes;	/* can they be evaluated before the statement? */
+	bool		has_effects;	/* has one of them any? */
 	bool		may_follow_limit;	/* EvalPlanQual would run an uncounted
 									 * copy */
 } Surroundings;
@@ -50,6 +48,7 @@ typedef struct Check
 								 * SELECT */
 	WrittenTable table;			/* in that copy */
 	Surroundings around;
+	LockWaitPolicy wait_policy;
 	bool		is_partial;		/* has anything been left out? */
 } Check;
 
@@ -134,14 +133,12 @@ share_subqueries(Query *query)
 }
 
 /*
- * Keeps the CTEs of some levels from being inlined if each copy could have other rows.  Returns
- * false if one of them depends on a row of the statement.
+ * Keeps the CTEs of some levels from being inlined if each copy could have other rows, and notes
+ * whether a check may read them.  It may not if one depends on a row of the statement.
  */
-static bool
-share_ctes(const List *levels)
+static void
+share_ctes(const List *levels, Surroundings *around)
 {
-	bool		is_independent = true;
-
 	foreach_node(Query, level, levels)
 	{
 		foreach_node(CommonTableExpr, cte, level->cteList)
@@ -150,10 +147,10 @@ share_ctes(const List *levels)
 
 			if (traits.has_limit || traits.has_effects)
 				cte->ctematerialized = CTEMaterializeAlways;
-			is_independent &= !traits.uses_outer_level;
+			around->may_read_ctes &= !traits.uses_outer_level;
+			around->has_effects |= traits.has_effects;
 		}
 	}
-	return is_independent;
 }
 
 /* ---- building a check ---- */
@@ -166,19 +163,6 @@ can_repeat(const Check *check, Node *node)
 
 	return !traits.has_effects && !traits.uses_outer_level &&
 		(check->around.may_read_ctes || !traits.uses_cte);
-}
-
-/* Returns the conditions that a qual joins with AND, at any depth.  qual may be NULL. */
-static List *
-conjuncts(Node *qual)
-{
-	List	   *parts = NIL;
-
-	if (qual == NULL || !is_andclause(qual))
-		return qual == NULL ? NIL : list_make1(qual);
-	foreach_ptr(Node, part, ((BoolExpr *) qual)->args)
-		parts = list_concat(parts, conjuncts(part));
-	return parts;
 }
 
 static RangeTblRef *
@@ -196,6 +180,7 @@ begin_check(const Query *statement, int index, Surroundings around)
 {
 	Query		original = *statement;
 	Check		check = {.around = around};
+	const RowMarkClause *mark;
 
 	original.cteList = original.returningList = original.withCheckOptions = NIL;
 	original.mergeActionList = NIL;
@@ -203,6 +188,8 @@ begin_check(const Query *statement, int index, Surroundings around)
 		original.targetList = NIL;
 	check.query = copyObject(&original);
 	check.table = *(WrittenTable *) list_nth(written_tables(check.query), index);
+	mark = get_parse_rowmark(check.table.level, check.table.rtindex);
+	check.wait_policy = mark != NULL ? mark->waitPolicy : LockWaitBlock;
 
 	/* A MERGE joins its target only in the planner. */
 	if (statement->commandType == CMD_MERGE)
@@ -226,7 +213,7 @@ keep_only_table(Check *check)
 	RangeTblEntry *own = rt_fetch(table->rtindex, table->level->rtable);
 	List	   *quals = NIL;
 
-	foreach_ptr(Node, qual, table->level == query ? conjuncts(query->jointree->quals) : NIL)
+	foreach_ptr(Node, qual, table->level == query ? query_conjuncts(query->jointree->quals) : NIL)
 	{
 		if (bms_is_subset(pull_varnos(NULL, qual), bms_make_singleton(table->rtindex)))
 			quals = lappend(quals, qual);
@@ -257,7 +244,7 @@ reduce_check(Check *check)
 		keep_only_table(check);
 		check->is_partial = true;
 	}
-	foreach_ptr(Node, qual, conjuncts(query->jointree->quals))
+	foreach_ptr(Node, qual, query_conjuncts(query->jointree->quals))
 	{
 		if (can_repeat(check, qual))
 			quals = lappend(quals, qual);
@@ -289,13 +276,17 @@ sort_columns(const Query *query, int others)
 	return columns;
 }
 
-/* Can the check tell which rows a locking clause with LIMIT reaches? */
+/*
+ * Can the check tell which rows a locking clause with LIMIT reaches?  It cannot if the clause may
+ * pass over a cold row because of another table's.
+ */
 static bool
 can_follow_limit(const Check *check)
 {
 	const Query *query = check->query;
 
-	return query->limitCount != NULL && !check->is_partial && check->table.level == query &&
+	return query->limitCount != NULL && query->limitOption == LIMIT_OPTION_COUNT &&
+		!check->is_partial && check->table.level == query && list_length(query->rowMarks) == 1 &&
 		check->around.may_follow_limit && !query->hasTargetSRFs &&
 		can_repeat(check, (Node *) list_make3(sort_columns(query, 0), query->limitCount,
 											  query->limitOffset));
@@ -330,20 +321,25 @@ bigint_extreme(MinMaxOp operation, Node *left, Node *right)
 }
 
 /*
- * Returns LIMIT plus OFFSET, since the rows that are skipped are locked too.  The sum stops at the
- * largest bigint, which some applications write for no limit.
+ * Returns the sum of two numbers of rows, or null if the first is.  The sum stops at the largest
+ * bigint, which some applications write for no limit.
  */
+static Node *
+add_rows(Node *count, Node *more)
+{
+	Node	   *room = bigint_call(F_INT8MI, bigint_constant(PG_INT64_MAX), copyObject(more));
+
+	return bigint_call(F_INT8PL, bigint_call(F_INT8SMALLER, copyObject(count), room), more);
+}
+
+/* Returns LIMIT plus OFFSET, since the rows that are skipped are locked too. */
 static Node *
 locked_row_count(const Query *query)
 {
-	Node	   *offset;
-	Node	   *room;
-
 	if (query->limitOffset == NULL)
-		return query->limitCount;
-	offset = bigint_extreme(IS_GREATEST, query->limitOffset, bigint_constant(0));
-	room = bigint_call(F_INT8MI, bigint_constant(PG_INT64_MAX), copyObject(offset));
-	return bigint_call(F_INT8PL, bigint_extreme(IS_LEAST, query->limitCount, room), offset);
+		return copyObject(query->limitCount);
+	return add_rows(query->limitCount,
+					bigint_extreme(IS_GREATEST, copyObject(query->limitOffset), bigint_constant(0)));
 }
 
 /* Returns a SELECT of no columns that has the FROM and WHERE clauses of a query. */
@@ -358,25 +354,6 @@ select_matches(const Query *query)
 	select->hasSubLinks = query->hasSubLinks;
 	select->rowMarks = query->rowMarks;
 	compat_copy_permissions(select, query);
-	return select;
-}
-
-/* Returns a query for the keys of the hot and cold rows within the LIMIT. */
-static Query *
-select_first_rows(const Check *check)
-{
-	Query	   *select = select_matches(check->query);
-	List	   *key = tier_key_columns(check->table.mirror, check->table.rtindex);
-
-	foreach_ptr(Expr, column, key)
-		select->targetList = lappend(select->targetList,
-									 makeTargetEntry(column, foreach_current_index(column) + 1,
-													 pstrdup("key"), false));
-	select->targetList = list_concat(select->targetList,
-									 sort_columns(check->query, list_length(key)));
-	select->sortClause = check->query->sortClause;
-	select->limitCount = locked_row_count(check->query);
-	select->limitOption = check->query->limitOption;
 	return select;
 }
 
@@ -415,100 +392,112 @@ add_subquery(Query *query, Query *check, SubLinkType type, const char *name)
 	query->hasSubLinks = true;
 }
 
-/* Like add_subquery(), for a check that is decided by its first row. */
-static void
-add_first_row(Query *query, Query *check, const char *name)
+/*
+ * Returns a Var of a query level for the whole row of a written table, or NULL if the table is not
+ * below that level.  The subqueries in between get a column for it.
+ */
+static Var *
+expose_row(Query *level, const WrittenTable *table)
 {
-	check->limitCount = bigint_constant(1);
-	check->limitOption = LIMIT_OPTION_COUNT;
-	add_subquery(query, check, EXPR_SUBLINK, name);
+	if (level == table->level)
+		return makeWholeRowVar(rt_fetch(table->rtindex, level->rtable), table->rtindex, 0, false);
+	foreach_node(RangeTblEntry, rte, level->rtable)
+	{
+		Query	   *subquery = covered_subquery(rte);
+		Var		   *row = subquery == NULL ? NULL : expose_row(subquery, table);
+		TargetEntry *column;
+
+		if (row == NULL)
+			continue;
+		column = makeTargetEntry((Expr *) row, 0, pstrdup("row"), false);
+		subquery->targetList = list_insert_nth(subquery->targetList,
+											   count_nonjunk_tlist_entries(subquery->targetList),
+											   column);
+		foreach_node(TargetEntry, entry, subquery->targetList)
+			entry->resno = foreach_current_index(entry) + 1;
+		rte->eref->colnames = lappend(rte->eref->colnames, makeString(column->resname));
+		return makeVarFromTargetEntry(foreach_current_index(rte) + 1, column);
+	}
+	return NULL;
 }
 
-static Const *
-source_oid(const Mirror *mirror)
+/* Returns the target list of a check; see run_checks.h.  All but its first column are junk. */
+static List *
+check_columns(const Check *check, Var *row, Node *wanted)
 {
-	return makeConst(OIDOID, -1, InvalidOid, sizeof(Oid), ObjectIdGetDatum(mirror->source), false,
-					 true);
+	Node	   *values[] = {
+		[CHECK_SOURCE] = (Node *) makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
+											ObjectIdGetDatum(check->table.mirror->source), false,
+											true),
+		[CHECK_ROW] = (Node *) row,
+		[CHECK_WANTED] = wanted,
+		[CHECK_WAIT_POLICY] = (Node *) makeConst(INT4OID, -1, InvalidOid, sizeof(int32),
+												 Int32GetDatum(check->wait_policy), false, true)
+	};
+	List	   *columns = NIL;
+
+	for (int i = 0; i < lengthof(values); i++)
+		columns = lappend(columns, makeTargetEntry((Expr *) values[i], i + 1, pstrdup("check"),
+												   i != CHECK_SOURCE));
+	return columns;
 }
 
 /*
- * Makes the statement fail if the query "rows" returns a row that satisfies qual, which may be
- * NULL.  The query loses its locking clause, and becomes part of an unused column of the statement,
- * which yields the source's OID for such a row.  name is the kind of check; see run_checks.h.
+ * Adds a query to the statement as a check, once the written table, which is at the given level of
+ * it, has been replaced by its old rows.  As an array, the unused column may have several rows.
  */
 static void
-add_check(Query *statement, const Mirror *mirror, Query *rows, Expr *qual, const char *name)
+add_check(Query *statement, const Check *check, Query *rows, Query *level, const char *name)
 {
-	RangeTblEntry *matches;
-
+	remove_offsets(rows);
+	tier_union_replace(level, check->table.rtindex, check->table.mirror, TIER_OLD_ROWS);
 	remove_locking_clause(rows);
-	query_lower_cte_references(rows, 2);
-	matches = tier_subquery_entry(rows, "matches");
-	add_first_row(statement, tier_select(matches, list_make1(source_oid(mirror)), qual), name);
+	query_lower_cte_references(rows, 1);
+	if (check->around.has_effects && query_traits((Node *) rows).uses_cte)
+		name = psprintf("%s" LATE_SUFFIX, name);
+	add_subquery(statement, rows, ARRAY_SUBLINK, name);
 }
 
 /*
- * Adds a check that returns the keys of the old rows, for a query on the written table alone.  As
- * an array, it may have several rows if EvalPlanQual evaluates the unused column.
- */
-static void
-add_key_check(Query *statement, const Mirror *mirror, Query *rows, const char *name)
-{
-	List	   *columns = lcons(source_oid(mirror), tier_key_columns(mirror, 1));
-	Query	   *keys = tier_select_old_rows(rows, mirror, columns);
-
-	foreach_node(TargetEntry, entry, keys->targetList)
-		entry->resjunk = entry->resno > 1;
-	query_lower_cte_references(keys, 1);
-	add_subquery(statement, keys, ARRAY_SUBLINK, name);
-}
-
-/*
- * Adds a check for a cold row among those that a locking clause with LIMIT reaches (invariant 4).
+ * Adds the checks for the first rows of a locking clause with LIMIT (invariant 4).  The first has a
+ * LIMIT of its own, so that it need not sort all rows.
  */
 static void
 check_first_rows(Query *statement, const Check *check)
 {
-	Query	   *rows = copyObjectImpl(select_first_rows(check));
-	List	   *key = NIL;
+	Query	   *all = select_matches(check->query);
+	Node	   *wanted = locked_row_count(check->query);
+	Query	   *first;
 
-	foreach_node(TargetEntry, entry, rows->targetList)
-	{
-		if (!entry->resjunk)
-			key = lappend(key, makeVarFromTargetEntry(1, entry));
-	}
-	add_check(statement, check->table.mirror, rows, tier_is_cold(check->table.mirror, key),
-			  EXACT_CHECK);
+	all->targetList = check_columns(check, expose_row(check->query, &check->table), wanted);
+	all->targetList = list_concat(all->targetList,
+								  sort_columns(check->query, list_length(all->targetList)));
+	all->sortClause = check->query->sortClause;
+	first = copyObject(all);
+	first->limitCount = add_rows(wanted, bigint_constant(SPARE_ROWS));
+	first->limitOption = LIMIT_OPTION_COUNT;
+	add_check(statement, check, first, first, ROWS_CHECK);
+	add_check(statement, check, all, all, RESERVE_CHECK);
 }
 
-/*
- * Reduces a check to what can be evaluated in advance, and adds it to the statement.  With LIMIT,
- * it adds two checks (invariant 4).  Without joins, the check only returns keys (invariant 5).
- */
+/* Reduces a check to what can be evaluated in advance, and adds it to the statement. */
 static void
 finish_check(Query *statement, Check *check)
 {
-	const char *name;
+	Var		   *row;
 	Query	   *rows;
 
 	reduce_check(check);
-	name = check->is_partial ? PARTIAL_CHECK : EXACT_CHECK;
-	rows = select_matches(check->query);
 	if (can_follow_limit(check))
 	{
 		check_first_rows(statement, check);
-		name = RESERVE_CHECK;
-	}
-	else if (check->table.level == check->query && list_length(rows->rtable) == 1 &&
-			 check->table.mirror->has_key)
-	{
-		add_key_check(statement, check->table.mirror, rows, name);
 		return;
 	}
-	remove_offsets(rows);
-	tier_union_replace(check->table.level == check->query ? rows : check->table.level,
-					   check->table.rtindex, check->table.mirror, TIER_COLD_ROWS);
-	add_check(statement, check->table.mirror, rows, NULL, name);
+	row = expose_row(check->query, &check->table);
+	rows = select_matches(check->query);
+	rows->targetList = check_columns(check, row, (Node *) makeNullConst(INT8OID, -1, InvalidOid));
+	add_check(statement, check, rows, check->table.level == check->query ? rows : check->table.level,
+			  ROWS_CHECK);
 }
 
 /* Adds a check for each action WHEN NOT MATCHED BY SOURCE, which can affect any cold row. */
@@ -527,9 +516,8 @@ check_unmatched_rows(Query *merge, Surroundings around)
 													 copyObject(action->qual));
 
 		/*
-		 * Leaving out the join does not make the check partial.  The action's
-		 * condition refers only to the target, and a cold row that has a
-		 * match makes the statement fail anyway.
+		 * The action's condition refers only to the target, and a cold row
+		 * that has a match is recalled anyway.
 		 */
 		keep_only_table(&check);
 		finish_check(merge, &check);
@@ -557,14 +545,14 @@ cursor_name(const CurrentOfExpr *current)
 static bool
 check_current_of(Query *query)
 {
-	foreach_ptr(Node, qual, conjuncts(query->jointree->quals))
+	foreach_ptr(Node, qual, query_conjuncts(query->jointree->quals))
 	{
 		List	   *name;
 
 		if (!IsA(qual, CurrentOfExpr))
 			continue;
 		name = list_make1(cursor_name((CurrentOfExpr *) qual));
-		add_first_row(query, tier_select(tier_empty_entry(), name, NULL), CURSOR_CHECK);
+		add_subquery(query, tier_select(tier_empty_entry(), name, NULL), EXPR_SUBLINK, CURSOR_CHECK);
 		return true;
 	}
 	return false;
@@ -583,12 +571,12 @@ write_checks_add(Query *query, const List *outer)
 {
 	bool		is_inherited = query->commandType == CMD_SELECT && !query->hasForUpdate;
 	int			count = is_inherited ? 0 : list_length(written_tables(query));
-	Surroundings around = {.may_follow_limit = true};
+	Surroundings around = {.may_read_ctes = true, .may_follow_limit = true};
 
 	if (count == 0 || check_current_of(query))
 		return count > 0;
 	share_subqueries(query);
-	around.may_read_ctes = share_ctes(lcons(query, list_copy(outer)));
+	share_ctes(lcons(query, list_copy(outer)), &around);
 	foreach_node(Query, level, outer)
 		around.may_follow_limit &= !level_rechecks_rows(level);
 	for (int i = 0; i < count; i++)

@@ -1,5 +1,5 @@
 /*
- * Making a statement fail if it would change or lock a cold row of a transparent table.
+ * Finding the old rows of a transparent table that a statement will change or lock.
  */
 #ifndef LAKE_WRITE_CHECK_H
 #define LAKE_WRITE_CHECK_H

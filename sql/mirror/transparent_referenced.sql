@@ -1,0 +1,44 @@
+-- Foreign keys to a transparent table cover its cold rows.  PostgreSQL 19 cannot have them.
+SELECT :SERVER_VERSION_NUM >= 190000 AS is_refused \gset
+\if :is_refused
+\quit
+\endif
+\getenv srcdir PG_ABS_SRCDIR
+\set test transparent_referenced
+\set ECHO none
+\i :srcdir/sql/include/transparent.psql
+\set ECHO all
+
+-- A row can refer to a cold one.
+CREATE TABLE notes (event int, part int, part_at date);
+INSERT INTO notes VALUES (38, 38, ago(178));
+ALTER TABLE notes ADD FOREIGN KEY (event) REFERENCES events ON DELETE CASCADE,
+  ADD FOREIGN KEY (part, part_at) REFERENCES parted;
+INSERT INTO notes VALUES (37, 37, ago(173));
+INSERT INTO notes VALUES (41);
+CALL lake.refresh_mirrors('events');
+CALL lake.refresh_mirrors('parted');
+SELECT * FROM lake.tier_counts('events');
+SELECT try('DELETE FROM parted WHERE id = 37 RETURNING id'), try('UPDATE events SET id = 99 WHERE id = 37 RETURNING id');
+DELETE FROM events WHERE id = 37;
+SELECT event FROM notes;
+
+-- A cascade follows a chain of cold rows, and no row can refer to one that it has deleted.
+CREATE TABLE posts (id int PRIMARY KEY, at date, parent int REFERENCES posts ON DELETE CASCADE, quoted int REFERENCES posts);
+INSERT INTO posts SELECT i, ago(200 - i * 10), nullif(i - 1, 0) FROM generate_series(1, 15) i;
+INSERT INTO posts VALUES (20, ago(300), NULL, 3);
+SELECT FROM lake.mirror('posts', 'transparent_referenced') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('posts');
+SELECT try('DELETE FROM posts WHERE id = 3 RETURNING id'),
+  try('WITH d AS (DELETE FROM posts WHERE id = 20) INSERT INTO posts VALUES (30, now(), 20) RETURNING id');
+DELETE FROM posts WHERE id = 5;
+SELECT array_agg(id ORDER BY id) FROM posts;
+SELECT lake.stop_tiering('posts') >= 0;
+SELECT array_agg(id ORDER BY id) FROM ONLY posts;
+
+-- Nothing may delete the rows behind the key's back.
+DELETE FROM events_lake WHERE id = 38;
+SELECT FROM lake.set_tiering('events', keep_lake => '100 days');
+CREATE TABLE on_partition (id int, at date, FOREIGN KEY (id, at) REFERENCES parted_old);
+
+DROP SCHEMA transparent_referenced, transparent_referenced_twin CASCADE;

@@ -1,0 +1,38 @@
+-- The foreign keys of a transparent table cover its cold rows.
+\getenv srcdir PG_ABS_SRCDIR
+\set test transparent_references
+\set ECHO none
+\i :srcdir/sql/include/transparent.psql
+\set ECHO all
+
+-- Each action reaches the cold rows that refer to a row.
+CREATE FUNCTION act(action text, statement text) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format('ALTER TABLE events ADD FOREIGN KEY (amount) REFERENCES prices ON DELETE %1$s ON UPDATE %1$s', action);
+  EXECUTE statement;
+  RAISE '%', (SELECT count(*) || ' ' || coalesce(string_agg(coalesce(amount::text, 'null'), '') FILTER (WHERE id = 39), 'gone')
+              FROM events);
+EXCEPTION WHEN OTHERS THEN
+  RETURN CASE SQLSTATE WHEN 'P0001' THEN SQLERRM ELSE 'ERROR ' || left(SQLSTATE, 2) END;
+END $$;
+CREATE TABLE prices (amount numeric PRIMARY KEY);
+INSERT INTO prices SELECT generate_series(0, 40);
+ALTER TABLE events ALTER amount SET DEFAULT 0;
+SELECT action, act(action, 'DELETE FROM prices WHERE amount = 39'), act(action, 'UPDATE prices SET amount = 99 WHERE amount = 39')
+FROM unnest('{NO ACTION, RESTRICT, CASCADE, SET NULL, SET DEFAULT}'::text[]) action;
+BEGIN;
+DELETE FROM events WHERE tenant IN (1, 2);
+DELETE FROM tenants WHERE id IN (1, 2);
+SELECT count(*), max(tenant) FROM parted;
+ROLLBACK;
+
+-- A new foreign key is verified on the cold rows.
+DELETE FROM prices WHERE amount = 39;
+ALTER TABLE events ADD FOREIGN KEY (amount) REFERENCES prices;
+ALTER TABLE parted ADD FOREIGN KEY (amount) REFERENCES prices;
+ALTER TABLE events ADD CONSTRAINT price FOREIGN KEY (amount) REFERENCES prices NOT VALID;
+ALTER TABLE events VALIDATE CONSTRAINT price;
+ALTER TABLE events ADD owner int DEFAULT 1 REFERENCES tenants;
+ALTER TABLE parted_old ADD FOREIGN KEY (tenant) REFERENCES tenants;
+
+DROP SCHEMA transparent_references, transparent_references_twin CASCADE;

@@ -1,0 +1,80 @@
+/*
+ * The keys of a transparent table whose values are looked for among its cold rows: its unique
+ * indexes, and the referencing columns of its foreign keys.
+ */
+#ifndef LAKE_COLD_KEYS_H
+#define LAKE_COLD_KEYS_H
+
+#include "nodes/execnodes.h"
+
+/* The number of bits in a fingerprint.  Among a billion values, 1 in 17,000 others has a match. */
+#define FINGERPRINT_BITS 44
+
+/* A column or an expression of a key */
+typedef struct KeyPart
+{
+	Expr	   *value;			/* on the source, with range table index 1 */
+	Oid			type;			/* its base type */
+	int16		length;
+	bool		is_by_value;
+	Oid			collation;
+	Oid			equality;		/* the type's default operator */
+	Oid			hash_family;
+	FmgrInfo	hash;			/* the extended hash function */
+	ExprState  *state;			/* computes it for a row of the key's table */
+} KeyPart;
+
+/*
+ * A key omits what cannot be hashed, or would run a user's function.  So rows whose parts are equal
+ * need not have the same key, but the converse holds.
+ */
+typedef struct ColdKey
+{
+	Oid			index;			/* InvalidOid for a foreign key */
+	bool		is_deferrable;
+	bool		nulls_are_equal;
+	List	   *parts;			/* KeyParts; may be NIL */
+	Expr	   *predicate;		/* on the source, or NULL */
+	ExprState  *predicate_state;
+	Bitmapset  *columns;		/* all that it depends on in its table, as from
+								 * pull_varattnos() */
+	int64		signature;		/* equal for keys with the same fingerprints */
+	ExprContext *context;
+} ColdKey;
+
+/* The values of a key's parts */
+typedef struct KeyValues
+{
+	Datum		values[INDEX_MAX_KEYS];
+	bool		nulls[INDEX_MAX_KEYS];
+} KeyValues;
+
+/*
+ * Returns the ColdKeys of a locked table, which is a source or one of its partitions.  They are
+ * valid until the transaction ends.
+ */
+extern const List *cold_keys_of(Oid source, Oid relid);
+
+/*
+ * Returns one palloc'd ColdKey for each signature in a locked source and its partitions.  They read
+ * rows of the source.
+ */
+extern List *cold_keys_of_all_tables(Oid source);
+
+/*
+ * Computes a key for a row of its table, in the current memory context.  Returns false if the key
+ * does not apply to the row, because of its predicate or of a null.
+ */
+extern bool cold_key_read(const ColdKey *key, TupleTableSlot *row, KeyValues *result);
+
+/* Returns the fingerprint of values that have the types of the key's parts. */
+extern uint64 cold_key_fingerprint(const ColdKey *key, const KeyValues *values);
+
+/* Likewise, for values of other types that cold_key_can_hash() accepts. */
+extern uint64 cold_key_fingerprint_as(const ColdKey *key, const KeyValues *values,
+									  const Oid *types);
+
+/* Do values of a type have the same hash as the values of a part that an operator finds equal? */
+extern bool cold_key_can_hash(const KeyPart *part, Oid operator, Oid type, Oid collation);
+
+#endif							/* LAKE_COLD_KEYS_H */

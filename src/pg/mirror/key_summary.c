@@ -1,0 +1,312 @@
+/*
+ * The summary of a transparent table's keys, as stored in lake_private.key_summaries.
+ *
+ * The sorted fingerprints of a key are divided into pages.  A page covers the values above those of
+ * its predecessor, up to its column "last".  It stores the difference between each fingerprint and
+ * the one before as a varint, which takes three or four bytes in a large table.  So a lookup reads
+ * one index entry and one page, however many rows are cold.
+ *
+ * The last page ends at END_OF_RANGE.  It exists even if it is empty, so a key without pages has no
+ * summary yet.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+
+#include "base/bytes.h"
+#include "pg/mirror/cold_keys.h"
+#include "pg/mirror/cold_version.h"
+#include "pg/mirror/key_summary.h"
+#include "pg/util/compat_heap.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+
+/* The columns of lake_private.key_summaries, counting from 0 */
+enum
+{
+	PAGE_TARGET,
+	PAGE_SIGNATURE,
+	PAGE_LAST,
+	PAGE_FINGERPRINTS,
+	PAGE_COLUMNS
+};
+
+/* This is above every fingerprint. */
+#define END_OF_RANGE ((uint64) 1 << FINGERPRINT_BITS)
+
+/* A page is split before it has more fingerprints.  That keeps it below the threshold of TOAST. */
+#define PAGE_CAPACITY 320
+
+typedef struct SummaryPage
+{
+	ItemPointerData tid;
+	uint64		last;
+	ByteCursor	fingerprints;	/* encoded */
+} SummaryPage;
+
+/* ---- reading ---- */
+
+/* Begins a scan in the order of the primary key.  A NULL snapshot stands for the latest. */
+static SysScanDesc
+begin_scan(Relation rel, Snapshot snapshot, ScanKey keys, int count)
+{
+	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, snapshot, count,
+							  keys);
+}
+
+static void
+init_target_key(ScanKey key, Oid target)
+{
+	ScanKeyInit(key, PAGE_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
+}
+
+/* Copies the page that covers a fingerprint.  Returns false if the key has no summary. */
+static bool
+find_page(Oid target, int64 signature, uint64 fingerprint, Snapshot snapshot, SummaryPage *page)
+{
+	Relation	rel = private_table_open("key_summaries", AccessShareLock);
+	ScanKeyData keys[3];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	init_target_key(&keys[0], target);
+	ScanKeyInit(&keys[1], PAGE_SIGNATURE + 1, BTEqualStrategyNumber, F_INT8EQ,
+				Int64GetDatum(signature));
+	ScanKeyInit(&keys[2], PAGE_LAST + 1, BTGreaterEqualStrategyNumber, F_INT8GE,
+				Int64GetDatum(fingerprint));
+	scan = begin_scan(rel, snapshot, keys, lengthof(keys));
+	tuple = systable_getnext(scan);
+	if (tuple != NULL)
+	{
+		Datum		values[PAGE_COLUMNS];
+		bool		nulls[PAGE_COLUMNS];
+		const bytea *data;
+
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		data = DatumGetByteaPCopy(values[PAGE_FINGERPRINTS]);
+		page->tid = tuple->t_self;
+		page->last = DatumGetInt64(values[PAGE_LAST]);
+		cursor_init(&page->fingerprints, VARDATA(data), VARSIZE(data) - VARHDRSZ, "key summary");
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
+	return tuple != NULL;
+}
+
+/* Returns the fingerprint that follows "previous" in a page, or END_OF_RANGE. */
+static uint64
+next_stored(ByteCursor *cursor, uint64 previous)
+{
+	return cursor_left(cursor) == 0 ? END_OF_RANGE : previous + cursor_varint(cursor);
+}
+
+KeySummary
+key_summary_open(const Mirror *mirror, Snapshot snapshot)
+{
+	return (KeySummary) {mirror->target, snapshot, cold_version_is_known(mirror, snapshot)};
+}
+
+bool
+key_summary_may_have(const KeySummary *summary, int64 signature, uint64 fingerprint)
+{
+	SummaryPage page;
+	uint64		stored;
+
+	if (!summary->is_trusted ||
+		!find_page(summary->target, signature, fingerprint, summary->snapshot, &page))
+		return true;
+	stored = next_stored(&page.fingerprints, 0);
+	while (stored < fingerprint)
+		stored = next_stored(&page.fingerprints, stored);
+	return stored == fingerprint;
+}
+
+bool
+key_summary_exists(Oid target, int64 signature)
+{
+	SummaryPage page;
+
+	return find_page(target, signature, END_OF_RANGE, NULL, &page);
+}
+
+/* ---- writing ---- */
+
+/* The state of key_summary_add() */
+typedef struct SummaryMerge
+{
+	Relation	rel;
+	Oid			target;
+	int64		signature;
+	Tuplesortstate *input;
+	uint64		next;			/* of the input, or END_OF_RANGE */
+	int			count;
+	uint64		output[PAGE_CAPACITY];	/* not yet written */
+} SummaryMerge;
+
+/* Moves to the next value of the input that differs from the current one. */
+static void
+advance_input(SummaryMerge *merge)
+{
+	uint64		current = merge->next;
+	Datum		value;
+
+	do
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (!compat_next_sorted_value(merge->input, &value))
+		{
+			merge->next = END_OF_RANGE;
+			return;
+		}
+		merge->next = DatumGetInt64(value);
+	} while (merge->next == current);
+}
+
+/* Writes the first "count" fingerprints of the output as a page, and removes them. */
+static void
+write_page(SummaryMerge *merge, int count, uint64 last)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "key summary page",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	Datum		values[PAGE_COLUMNS] = {
+		[PAGE_TARGET] = ObjectIdGetDatum(merge->target),
+		[PAGE_SIGNATURE] = Int64GetDatum(merge->signature),
+		[PAGE_LAST] = Int64GetDatum(last)
+	};
+	bool		nulls[PAGE_COLUMNS] = {0};
+	LakeBuffer	encoded;
+
+	buffer_init(&encoded, lake_current_arena());
+	for (int i = 0; i < count; i++)
+		buffer_append_varint(&encoded, merge->output[i] - (i == 0 ? 0 : merge->output[i - 1]));
+	values[PAGE_FINGERPRINTS] =
+		PointerGetDatum(cstring_to_text_with_len((const char *) encoded.data, encoded.len));
+	extension_table_insert(merge->rel,
+						   heap_form_tuple(RelationGetDescr(merge->rel), values, nulls), 0);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	merge->count -= count;
+	memmove(merge->output, &merge->output[count], merge->count * sizeof *merge->output);
+}
+
+/* Appends a fingerprint to the output.  If that is full, its first half becomes a page. */
+static void
+append_output(SummaryMerge *merge, uint64 fingerprint)
+{
+	if (merge->count == PAGE_CAPACITY)
+		write_page(merge, PAGE_CAPACITY / 2, merge->output[PAGE_CAPACITY / 2 - 1]);
+	merge->output[merge->count++] = fingerprint;
+}
+
+/* Writes the fingerprints of a page together with those of the input that it covers. */
+static void
+merge_page(SummaryMerge *merge, const SummaryPage *page)
+{
+	ByteCursor	cursor = page->fingerprints;
+	uint64		stored = next_stored(&cursor, 0);
+	uint64		lowest;
+
+	while ((lowest = Min(stored, merge->next)) <= page->last && lowest != END_OF_RANGE)
+	{
+		append_output(merge, lowest);
+		if (stored == lowest)
+			stored = next_stored(&cursor, stored);
+		if (merge->next == lowest)
+			advance_input(merge);
+	}
+	write_page(merge, merge->count, page->last);
+}
+
+void
+key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints)
+{
+	SummaryMerge merge = {
+		.rel = private_table_open("key_summaries", RowExclusiveLock),
+		.target = target,
+		.signature = signature,
+		.input = fingerprints,
+		.next = END_OF_RANGE
+	};
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "key summary",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	SummaryPage page = {.last = END_OF_RANGE};
+
+	Assert(mirror_excludes_refreshes(target));
+	advance_input(&merge);
+	if (!key_summary_exists(target, signature))
+		merge_page(&merge, &page);
+	while (merge.next != END_OF_RANGE)
+	{
+		if (!find_page(target, signature, merge.next, NULL, &page))
+			elog(ERROR, "key summary has no last page");
+		extension_table_delete(merge.rel, &page.tid);
+		merge_page(&merge, &page);
+		MemoryContextReset(context);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+	table_close(merge.rel, NoLock);
+	CommandCounterIncrement();
+}
+
+static bool
+is_listed(const List *keys, int64 signature)
+{
+	foreach_ptr(const ColdKey, key, keys)
+	{
+		if (key->signature == signature)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Deletes the pages from a signature on, until it meets one of a listed key.  Sets *signature to
+ * that of this key, or returns false if there is none.
+ */
+static bool
+delete_until_listed(Relation rel, Oid target, const List *keys, int64 *signature)
+{
+	ScanKeyData scan_keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	init_target_key(&scan_keys[0], target);
+	ScanKeyInit(&scan_keys[1], PAGE_SIGNATURE + 1, BTGreaterEqualStrategyNumber, F_INT8GE,
+				Int64GetDatum(*signature));
+	scan = begin_scan(rel, NULL, scan_keys, lengthof(scan_keys));
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+
+		*signature = DatumGetInt64(heap_getattr(tuple, PAGE_SIGNATURE + 1, RelationGetDescr(rel),
+												&is_null));
+		if (is_listed(keys, *signature))
+			break;
+		extension_table_delete(rel, &tuple->t_self);
+	}
+	systable_endscan(scan);
+	return tuple != NULL;
+}
+
+void
+key_summary_keep(Oid target, const List *keys)
+{
+	Relation	rel = private_table_open("key_summaries", RowExclusiveLock);
+	int64		signature = PG_INT64_MIN;
+
+	while (delete_until_listed(rel, target, keys, &signature) && signature < PG_INT64_MAX)
+		signature++;
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}

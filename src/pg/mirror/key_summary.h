@@ -1,0 +1,37 @@
+/*
+ * The summary of a transparent table's keys, as stored in lake_private.key_summaries.
+ *
+ * For each key it is a set of fingerprints, which includes those of all cold rows.
+ */
+#ifndef LAKE_KEY_SUMMARY_H
+#define LAKE_KEY_SUMMARY_H
+
+#include "utils/tuplesort.h"
+
+#include "pg/mirror/mirror.h"
+
+/* The summary under one snapshot, which must stay registered */
+typedef struct KeySummary
+{
+	Oid			target;
+	Snapshot	snapshot;
+	bool		is_trusted;		/* false after another engine's commit */
+} KeySummary;
+
+extern KeySummary key_summary_open(const Mirror *mirror, Snapshot snapshot);
+
+/* Might a cold row have a fingerprint?  It might if that key has no trusted summary. */
+extern bool key_summary_may_have(const KeySummary *summary, int64 signature, uint64 fingerprint);
+
+/* The remaining functions use the latest state.  Those that change it must exclude refreshes. */
+
+/* Does a key have a summary, whether trusted or not? */
+extern bool key_summary_exists(Oid target, int64 signature);
+
+/* Adds the values of a finished sort of bigints to a key's summary, which it creates if needed. */
+extern void key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints);
+
+/* Removes the summaries of all keys but the listed ColdKeys. */
+extern void key_summary_keep(Oid target, const List *keys);
+
+#endif							/* LAKE_KEY_SUMMARY_H */

@@ -1,0 +1,128 @@
+/*
+ * Checks of a tiered table that wait until their statement or transaction ends.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "utils/memutils.h"
+
+#include "pg/mirror/pending_check.h"
+#include "pg/transaction/xact.h"
+
+/* A batch is checked early at this size, which is about a million keys. */
+#define MAX_BATCH_BYTES (32 << 20)
+
+uint64		pending_check_count = 0;
+
+/* The PendingChecks, newest first */
+static dlist_head batches = DLIST_STATIC_INIT(batches);
+
+/* Memory context callback: removes a batch from the list when its memory is freed. */
+static void
+unlink_batch(void *node)
+{
+	dlist_delete(node);
+}
+
+void *
+pending_check_find(CheckFunction check, Oid object)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &batches)
+	{
+		PendingCheck *batch = dlist_container(PendingCheck, node, iter.cur);
+
+		if (batch->subtransaction != GetCurrentSubTransactionId())
+			break;
+		if (batch->check == check && batch->object == object)
+			return batch;
+	}
+	return NULL;
+}
+
+void *
+pending_check_begin(CheckFunction check, Oid object, Size size)
+{
+	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "new keys",
+												  ALLOCSET_DEFAULT_SIZES);
+	PendingCheck *batch = MemoryContextAllocZero(context, size);
+
+	*batch = (PendingCheck) {
+		.context = context,
+		.unlink = {unlink_batch, &batch->node},
+		.subtransaction = GetCurrentSubTransactionId(),
+		.number = pending_check_count++,
+		.check = check,
+		.object = object
+	};
+	MemoryContextRegisterResetCallback(context, &batch->unlink);
+	dlist_push_head(&batches, &batch->node);
+	return batch;
+}
+
+static void
+run_batch(PendingCheck *batch)
+{
+	MemoryContext caller = MemoryContextSwitchTo(batch->context);
+
+	/* Close the batch, so that the queries of its check do not run it again. */
+	batch->subtransaction = InvalidSubTransactionId;
+	batch->check(batch);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(batch->context);
+}
+
+void
+pending_check_limit(PendingCheck *batch)
+{
+	if (batch->context->mem_allocated > MAX_BATCH_BYTES)
+		run_batch(batch);
+}
+
+/* Returns the newest batch that is due, or NULL. */
+static PendingCheck *
+next_batch(uint64 since, bool is_commit)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &batches)
+	{
+		PendingCheck *batch = dlist_container(PendingCheck, node, iter.cur);
+
+		/* A subtransaction must not swallow the error of its parent. */
+		if (batch->number < since || batch->subtransaction < GetCurrentSubTransactionId())
+			break;
+		if (is_commit || !batch->awaits_commit)
+			return batch;
+	}
+	return NULL;
+}
+
+static void
+run_batches(uint64 since, bool is_commit)
+{
+	PendingCheck *batch;
+
+	while ((batch = next_batch(since, is_commit)) != NULL)
+		run_batch(batch);
+}
+
+void
+pending_check_run(uint64 since)
+{
+	run_batches(since, false);
+}
+
+/* Implements xact_check_hook. */
+static void
+run_before_commit(void)
+{
+	run_batches(0, true);
+}
+
+void
+pending_check_init(void)
+{
+	xact_check_hook = run_before_commit;
+}

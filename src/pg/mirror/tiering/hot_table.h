@@ -1,0 +1,63 @@
+/*
+ * Direct access to the heap of a transparent table, for a row that was read from its lake table.
+ */
+#ifndef LAKE_HOT_TABLE_H
+#define LAKE_HOT_TABLE_H
+
+#include "executor/tuptable.h"
+
+#include "pg/mirror/boundary.h"
+
+typedef struct HotTable HotTable;
+
+/* What the heap knows of a row that a snapshot sees in the lake table */
+typedef enum RowPlace
+{
+	ROW_IS_COLD,
+	ROW_IS_HOT,					/* or this transaction has deleted it */
+	ROW_IS_BUSY,				/* an open transaction has recalled it */
+	ROW_HAS_MOVED				/* another has done that, or evicted it */
+} RowPlace;
+
+/*
+ * Prepares to examine rows under an MVCC snapshot, which must stay registered.  The result is in
+ * the current memory context.
+ */
+extern HotTable *hot_table_open(const Mirror *mirror, Snapshot snapshot);
+extern void hot_table_close(HotTable *table);
+
+/* Returns a slot with the source's columns, which the caller fills. */
+extern TupleTableSlot *hot_table_slot(const HotTable *table);
+
+/*
+ * Makes the row in that slot the current one.  Locks its partition for writing, and raises 55000 if
+ * there is none.
+ */
+extern void hot_table_route(HotTable *table);
+
+/* Likewise for a given leaf, but returns false if the row does not belong there. */
+extern bool hot_table_route_to(HotTable *table, Oid leaf);
+
+/* Returns the time of the current row. */
+extern Timestamp hot_table_time(const HotTable *table);
+
+/* Finds the current row.  Sets *holder to the transaction for ROW_IS_BUSY. */
+extern RowPlace hot_table_find(HotTable *table, TransactionId *holder);
+
+/* Raises 23505 if a live row of the heap has the current row's key in a unique index. */
+extern void hot_table_check_index(HotTable *table, Oid index);
+
+/*
+ * Inserts the current row, without triggers, and so that logical decoding does not see it.  Raises
+ * 23505 if it collides with another row.
+ */
+extern void hot_table_insert(HotTable *table, CommandId command);
+
+/*
+ * Passes the old rows that this transaction has deleted or updated before the snapshot to a
+ * callback, if a HotTable has found or inserted them.  The slot has the columns of their leaf.
+ */
+extern void hot_table_visit_deleted(const Mirror *mirror, Snapshot snapshot, RowCallback callback,
+									void *arg);
+
+#endif							/* LAKE_HOT_TABLE_H */

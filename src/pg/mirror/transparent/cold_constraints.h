@@ -1,0 +1,22 @@
+/*
+ * Verifying the new constraints of a transparent table on its cold rows.
+ */
+#ifndef LAKE_COLD_CONSTRAINTS_H
+#define LAKE_COLD_CONSTRAINTS_H
+
+#include "utils/snapshot.h"
+
+/*
+ * Verifies the unique indexes, CHECK constraints and foreign keys that a locked table has gained or
+ * validated since a snapshot, if it is transparent or a partition of such a table.  Its mirror must
+ * have followed the command.  Raises the errors that the server would for a hot row.
+ */
+extern void cold_constraints_verify(Oid relid, Snapshot before);
+
+/* Likewise for all unique indexes of a table that has been attached as a partition. */
+extern void cold_constraints_verify_attached(Oid relid);
+
+/* Is the server's query for a new foreign key running on behalf of those functions? */
+extern bool cold_constraints_are_being_verified(void);
+
+#endif							/* LAKE_COLD_CONSTRAINTS_H */

@@ -1,0 +1,74 @@
+/*
+ * The differences between PostgreSQL 15 through 19 in direct access to tables and indexes.
+ */
+#ifndef LAKE_COMPAT_HEAP_H
+#define LAKE_COMPAT_HEAP_H
+
+#include "access/genam.h"
+#include "access/tableam.h"
+#include "catalog/index.h"
+#include "executor/executor.h"
+#include "utils/rel.h"
+#include "utils/tuplesort.h"
+
+#include "pg/util/compat.h"
+
+/* PostgreSQL 19 checks most references of a foreign key without planning a query. */
+#define COMPAT_CHECKS_REFERENCES_BY_QUERY (PG_VERSION_NUM < 190000)
+
+#if PG_VERSION_NUM >= 190000
+#define compat_begin_index_scan(rel, index, snapshot, keys) \
+	index_beginscan(rel, index, snapshot, NULL, keys, 0, SO_NONE)
+#elif PG_VERSION_NUM >= 180000
+#define compat_begin_index_scan(rel, index, snapshot, keys) \
+	index_beginscan(rel, index, snapshot, NULL, keys, 0)
+#else
+#define compat_begin_index_scan(rel, index, snapshot, keys) \
+	index_beginscan(rel, index, snapshot, keys, 0)
+#endif
+
+/* Indexes a new row.  Returns the OIDs of the deferrable unique indexes that it may violate. */
+static inline List *
+compat_index_new_row(ResultRelInfo *table, TupleTableSlot *row, EState *estate)
+{
+#if PG_VERSION_NUM >= 190000
+	return ExecInsertIndexTuples(table, estate, 0, row, NIL, NULL);
+#elif PG_VERSION_NUM >= 160000
+	return ExecInsertIndexTuples(table, row, estate, false, false, NULL, NIL, false);
+#else
+	return ExecInsertIndexTuples(table, row, estate, false, false, NULL, NIL);
+#endif
+}
+
+/* Renamed in PostgreSQL 16 */
+#if PG_VERSION_NUM < 160000
+#define RelationSetNewRelfilenumber RelationSetNewRelfilenode
+#endif
+
+/* Rebuilds the indexes of a table and of its TOAST table. */
+static inline void
+compat_reindex_table(Oid relid)
+{
+	ReindexParams params = {0};
+
+#if PG_VERSION_NUM >= 170000
+	(void) reindex_relation(NULL, relid, REINDEX_REL_PROCESS_TOAST, &params);
+#else
+	(void) reindex_relation(relid, REINDEX_REL_PROCESS_TOAST, &params);
+#endif
+}
+
+/* Fetches the next value of a sort of non-null Datums that are passed by value. */
+static inline bool
+compat_next_sorted_value(Tuplesortstate *sort, Datum *value)
+{
+	bool		is_null;
+
+#if PG_VERSION_NUM >= 160000
+	return tuplesort_getdatum(sort, true, false, value, &is_null, NULL);
+#else
+	return tuplesort_getdatum(sort, true, value, &is_null, NULL);
+#endif
+}
+
+#endif							/* LAKE_COMPAT_HEAP_H */
