@@ -21,6 +21,7 @@ import fastavro
 
 import analytics
 import clones
+import cold_rows
 import column_types
 import commits
 import compaction
@@ -67,7 +68,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
                          "skipping", "column_types", "transparent", "documents", "loops",
-                         "embeddings", *UNDO_PARTS]
+                         "embeddings", "cold_rows", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -620,6 +621,10 @@ def bench_documents(server, _):
     documents.measure(server)
 
 
+def bench_cold_rows(server, _):
+    cold_rows.measure(server)
+
+
 def bench_transparent(server, _):
     transparent.measure(server)
 
@@ -690,7 +695,7 @@ def main():
                      "skipping", "column_types",
                      "round_trips", "simulated_s3", "live_schema",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
-                     "sessions", "loops", "embeddings", *UNDO_PARTS}:
+                     "sessions", "loops", "embeddings", "cold_rows", *UNDO_PARTS}:
         write_data()
         write_sorted()
         create_tables()
