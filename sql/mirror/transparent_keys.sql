@@ -60,6 +60,10 @@ UPDATE users SET seat = 30 WHERE id = 1;
 UPDATE users SET seat = 1 WHERE id = 30;
 COMMIT;
 UPDATE users SET seat = 31 WHERE id = 1;
+BEGIN;
+UPDATE users SET seat = 31 WHERE id = 1;
+UPDATE users SET is_active = is_active WHERE id = 31;
+COMMIT;
 
 -- The summary follows the rows that change and are evicted again, and a key that is freed.
 UPDATE users SET id = 70 WHERE id = 32;
@@ -78,6 +82,31 @@ CALL lake.refresh_mirrors('users');
 CREATE UNIQUE INDEX users_email ON users (lower(email)) WHERE is_active;
 SELECT try($$INSERT INTO users (id, team, email, is_active) VALUES (50, 50, 'LATE@x', true) RETURNING id$$);
 CALL lake.refresh_mirrors('users');
+
+-- It does not survive a change through the mirror while its key is absent.
+CREATE UNIQUE INDEX events_code ON events (code);
+CALL lake.refresh_mirrors('events');
+BEGIN;
+DROP INDEX events_code;
+UPDATE events_lake SET code = 'd38' WHERE id = 38;
+CREATE UNIQUE INDEX events_code ON events (code);
+COMMIT;
+SELECT id FROM events WHERE code = 'd38';
+DROP INDEX events_code;
+
+-- A key's expression runs only for the rows that its index has.
+CREATE UNIQUE INDEX events_ratio ON events ((1000 / (id - 30)::numeric)) WHERE id <> 30;
+CREATE UNIQUE INDEX ON parted_new (id, (1000 / (id - 30)));
+CALL lake.refresh_mirrors('events');
+CALL lake.refresh_mirrors('parted');
+SELECT try('INSERT INTO events (id) VALUES (31) ON CONFLICT DO NOTHING RETURNING id');
+DROP INDEX events_ratio;
+
+-- The ON clause of MERGE does not filter its source.
+BEGIN;
+MERGE INTO tenants t USING events e ON e.tenant = 3 AND t.id = e.id WHEN NOT MATCHED THEN INSERT VALUES (e.id + 100);
+SELECT count(*) FROM tenants WHERE id > 100;
+ROLLBACK;
 
 -- Another writer's commit makes it untrusted, until it has been built again.
 CREATE FOREIGN TABLE engine () SERVER transparent_keys OPTIONS (namespace 'transparent_keys', table 'users_lake');
@@ -142,6 +171,11 @@ DELETE FROM events WHERE id = 40;
 ALTER TABLE events VALIDATE CONSTRAINT small;
 ALTER TABLE parted_new ADD CHECK (id <= 20);
 ALTER TABLE parted_old ADD CHECK (id <= 20);
+BEGIN;
+DROP TABLE parted_old;
+CREATE TABLE parted_old (LIKE parted, CHECK (id < 30));
+ALTER TABLE parted ATTACH PARTITION parted_old DEFAULT;
+ROLLBACK;
 
 -- What cannot be enforced is refused.
 CREATE FUNCTION folded(text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN lower($1); END';

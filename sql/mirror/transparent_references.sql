@@ -35,4 +35,12 @@ ALTER TABLE events VALIDATE CONSTRAINT price;
 ALTER TABLE events ADD owner int DEFAULT 1 REFERENCES tenants;
 ALTER TABLE parted_old ADD FOREIGN KEY (tenant) REFERENCES tenants;
 
+-- A partition that only cold rows refer to cannot be detached.
+CREATE TABLE numbers (id int PRIMARY KEY) PARTITION BY RANGE (id);
+CREATE TABLE low_numbers PARTITION OF numbers FOR VALUES FROM (0) TO (30);
+CREATE TABLE high_numbers PARTITION OF numbers DEFAULT;
+INSERT INTO numbers SELECT generate_series(1, 40);
+ALTER TABLE events ADD FOREIGN KEY (id) REFERENCES numbers;
+ALTER TABLE numbers DETACH PARTITION high_numbers;
+
 DROP SCHEMA transparent_references, transparent_references_twin CASCADE;

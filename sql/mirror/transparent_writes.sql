@@ -209,6 +209,18 @@ CREATE PUBLICATION transparent_writes FOR TABLE events WITH (publish = delete);
 DELETE FROM events_lake;
 ROLLBACK;
 
+-- One statement cannot both recall a row and change it in the mirror.
+WITH l AS (SELECT id FROM events WHERE id = 38 FOR UPDATE) DELETE FROM events_lake WHERE id IN (TABLE l);
+
+-- A cursor keeps its rows after a rollback to a savepoint.
+BEGIN;
+DECLARE kept CURSOR FOR SELECT id FROM events WHERE id IN (SELECT 29 + n + random()::int * 0 FROM generate_series(0, 1) n) ORDER BY id FOR UPDATE;
+SAVEPOINT s;
+FETCH kept;
+ROLLBACK TO s;
+FETCH kept;
+ROLLBACK;
+
 -- A cold row needs its partition.
 BEGIN;
 DROP TABLE parted_old;

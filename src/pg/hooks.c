@@ -347,6 +347,12 @@ start_plan(QueryDesc *query, int eflags)
 		sort_link_scans(query, vector_hooks.link_sort);
 }
 
+static bool
+may_be_cursor(const QueryDesc *query)
+{
+	return query->operation == CMD_SELECT && !query->plannedstmt->hasModifyingCTE;
+}
+
 /* Implements PrepareRows. */
 static bool
 prepare_rows(QueryDesc *query)
@@ -391,6 +397,14 @@ lake_executor_start(QueryDesc *query, int eflags)
 		hash_join_keys_link(query);
 		malloc_tune_for_scans();
 	}
+
+	/* A rollback to a savepoint must not undo the recalls of a cursor that survives it. */
+	if (may_be_cursor(query) && write_statement_of(query) != NULL)
+	{
+		PushActiveSnapshot(query->snapshot);
+		write_checks_finish(query);
+		PopActiveSnapshot();
+	}
 }
 
 static void
@@ -401,7 +415,7 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 
 	vector_hooks.before_run(query, count);
 	error_context_stack = &watch;
-	if (!query->already_executed)
+	if (!query->already_executed && !may_be_cursor(query))
 		write_checks_finish(query);
 	if (ScanDirectionIsBackward(direction))
 		scroll_cursor_reverse(query);

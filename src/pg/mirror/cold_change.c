@@ -23,8 +23,10 @@
 
 #include "pg/mirror/cold_change.h"
 #include "pg/mirror/cold_keys.h"
+#include "pg/mirror/key_summary.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
 #include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
@@ -94,12 +96,23 @@ find_obstacle(const Mirror *mirror, Relation rel, const List *updated)
 	return NULL;
 }
 
+/* Removes the summaries of the keys that have been dropped, whose columns can now be updated. */
+static void
+forget_dropped_keys(const Mirror *mirror)
+{
+	List	   *keys = cold_keys_of_all_tables(mirror->source);
+
+	if (key_summary_has_others(mirror->target, keys) && refresh_lock_target(mirror->target) != NULL)
+		key_summary_keep(mirror->target, keys);
+}
+
+/* The source is locked as for any write, so that no constraint is added until the commit. */
 void
 cold_change_check(const Mirror *mirror, const List *updated)
 {
 	if (!mirror_is_transparent(mirror))
 		return;
-	foreach_oid(relid, mirror_source_tables(mirror->source, AccessShareLock))
+	foreach_oid(relid, mirror_source_tables(mirror->source, RowExclusiveLock))
 	{
 		Relation	rel = table_open(relid, NoLock);
 		const char *obstacle = find_obstacle(mirror, rel, updated);
@@ -117,6 +130,8 @@ cold_change_check(const Mirror *mirror, const List *updated)
 		CheckTableForSerializableConflictIn(rel);
 		table_close(rel, NoLock);
 	}
+	if (updated != NIL)
+		forget_dropped_keys(mirror);
 }
 
 /* RowCallback: stores a bigint, which may be null, in the int64 arg. */
@@ -135,8 +150,8 @@ old_rows_checksum(const Mirror *mirror, const Boundary *boundary, Snapshot snaps
 {
 	QueryScope	scope = {0};
 	const char *is_old = boundary_sql(boundary, "<", boundary->value);
-	const char *sql = psprintf("SELECT sum(hash) FROM (SELECT hashtid(ctid) AS hash FROM %s s WHERE %s"
-							   " UNION ALL SELECT 1 FROM %s q WHERE %s) r",
+	const char *sql = psprintf("SELECT sum(hash) FROM (SELECT hashtid(ctid) # hashoid(tableoid) AS hash"
+							   " FROM %s s WHERE %s UNION ALL SELECT 1 FROM %s q WHERE %s) r",
 							   mirror_table_sql(&scope, mirror->source), is_old,
 							   mirror_table_sql(&scope, mirror->queue), is_old);
 	int64		checksum;

@@ -171,6 +171,13 @@ index_key(Relation rel, Relation index, const KeyTables *tables)
 	ColdKey    *key = palloc0(sizeof *key);
 	int			next_expression = 0;
 
+	/*
+	 * An expression may fail for the rows that the index omits, which only a
+	 * usable predicate of the whole source tells from the others.
+	 */
+	bool		is_own = tables->owner != tables->source && !index->rd_rel->relispartition;
+	bool		is_computable = (predicate == NULL || use_expression(key, predicate)) && !is_own;
+
 	key->index = RelationGetRelid(index);
 	key->is_deferrable = !form->indimmediate;
 	key->nulls_are_equal = form->indnullsnotdistinct;
@@ -180,9 +187,12 @@ index_key(Relation rel, Relation index, const KeyTables *tables)
 		Node	   *value = attnum == InvalidAttrNumber ?
 			list_nth(expressions, next_expression++) : column_var(rel, attnum);
 
-		add_part(key, tables, value, index_equality(index, i), index->rd_indcollation[i]);
+		if (attnum != InvalidAttrNumber || is_computable)
+			add_part(key, tables, value, index_equality(index, i), index->rd_indcollation[i]);
+		else
+			(void) use_expression(key, value);
 	}
-	if (predicate != NULL && use_expression(key, predicate))
+	if (predicate != NULL && is_computable)
 	{
 		key->predicate = translated(predicate, tables->owner, tables->source);
 		key->predicate_state = compile(predicate, tables);
@@ -205,6 +215,23 @@ reference_key(Relation rel, const ForeignKeyCacheInfo *reference, const KeyTable
 	return key;
 }
 
+/* Are strings equal under a collation, which may be absent, only if their bytes are? */
+static bool
+compares_bytes(Oid collation)
+{
+	return !OidIsValid(collation) || get_collation_isdeterministic(collation);
+}
+
+/* Returns the version of the library that hashes strings under a collation, or "". */
+static const char *
+collation_version(Oid collation)
+{
+	if (compares_bytes(collation))
+		return "";
+	return TextDatumGetCString(DirectFunctionCall1(pg_collation_actual_version,
+												   ObjectIdGetDatum(collation)));
+}
+
 /* Returns a hash of all that determines the fingerprints of a key. */
 static int64
 signature_of(const ColdKey *key)
@@ -214,8 +241,8 @@ signature_of(const ColdKey *key)
 	appendStringInfo(text, "%d %d %s", SUMMARY_FORMAT, key->nulls_are_equal,
 					 nodeToString(key->predicate));
 	foreach_ptr(const KeyPart, part, key->parts)
-		appendStringInfo(text, " %s %u %u", nodeToString(part->value), part->hash.fn_oid,
-						 part->collation);
+		appendStringInfo(text, " %s %u %u %s", nodeToString(part->value), part->hash.fn_oid,
+						 part->collation, collation_version(part->collation));
 	return (int64) hash_bytes_extended((const unsigned char *) text->data, text->len, 0);
 }
 
@@ -427,13 +454,6 @@ uint64
 cold_key_fingerprint(const ColdKey *key, const KeyValues *values)
 {
 	return cold_key_fingerprint_as(key, values, NULL);
-}
-
-/* Are strings equal under a collation, which may be absent, only if their bytes are? */
-static bool
-compares_bytes(Oid collation)
-{
-	return !OidIsValid(collation) || get_collation_isdeterministic(collation);
 }
 
 bool

@@ -270,33 +270,46 @@ is_listed(const List *keys, int64 signature)
 	return false;
 }
 
-/*
- * Deletes the pages from a signature on, until it meets one of a listed key.  Sets *signature to
- * that of this key, or returns false if there is none.
- */
-static bool
-delete_until_listed(Relation rel, Oid target, const List *keys, int64 *signature)
+/* Begins a scan of the latest pages whose signatures compare with a value in some way. */
+static SysScanDesc
+scan_signatures(Relation rel, Oid target, StrategyNumber strategy, Oid function, int64 signature)
 {
-	ScanKeyData scan_keys[2];
-	SysScanDesc scan;
-	HeapTuple	tuple;
+	ScanKeyData keys[2];
 
-	init_target_key(&scan_keys[0], target);
-	ScanKeyInit(&scan_keys[1], PAGE_SIGNATURE + 1, BTGreaterEqualStrategyNumber, F_INT8GE,
-				Int64GetDatum(*signature));
-	scan = begin_scan(rel, NULL, scan_keys, lengthof(scan_keys));
-	while ((tuple = systable_getnext(scan)) != NULL)
+	init_target_key(&keys[0], target);
+	ScanKeyInit(&keys[1], PAGE_SIGNATURE + 1, strategy, function, Int64GetDatum(signature));
+	return begin_scan(rel, NULL, keys, lengthof(keys));
+}
+
+/* Advances *signature to the first stored one that no listed key has.  Returns false at the end. */
+static bool
+find_unlisted(Relation rel, Oid target, const List *keys, int64 *signature)
+{
+	for (;;)
 	{
+		SysScanDesc scan = scan_signatures(rel, target, BTGreaterStrategyNumber, F_INT8GT,
+										   *signature);
+		HeapTuple	tuple = systable_getnext(scan);
 		bool		is_null;
 
-		*signature = DatumGetInt64(heap_getattr(tuple, PAGE_SIGNATURE + 1, RelationGetDescr(rel),
-												&is_null));
-		if (is_listed(keys, *signature))
-			break;
-		extension_table_delete(rel, &tuple->t_self);
+		if (tuple != NULL)
+			*signature = DatumGetInt64(heap_getattr(tuple, PAGE_SIGNATURE + 1,
+													RelationGetDescr(rel), &is_null));
+		systable_endscan(scan);
+		if (tuple == NULL || !is_listed(keys, *signature))
+			return tuple != NULL;
 	}
-	systable_endscan(scan);
-	return tuple != NULL;
+}
+
+bool
+key_summary_has_others(Oid target, const List *keys)
+{
+	Relation	rel = private_table_open("key_summaries", AccessShareLock);
+	int64		signature = PG_INT64_MIN;
+	bool		is_found = find_unlisted(rel, target, keys, &signature);
+
+	table_close(rel, NoLock);
+	return is_found;
 }
 
 void
@@ -305,8 +318,15 @@ key_summary_keep(Oid target, const List *keys)
 	Relation	rel = private_table_open("key_summaries", RowExclusiveLock);
 	int64		signature = PG_INT64_MIN;
 
-	while (delete_until_listed(rel, target, keys, &signature) && signature < PG_INT64_MAX)
-		signature++;
+	while (find_unlisted(rel, target, keys, &signature))
+	{
+		SysScanDesc scan = scan_signatures(rel, target, BTEqualStrategyNumber, F_INT8EQ, signature);
+		HeapTuple	tuple;
+
+		while ((tuple = systable_getnext(scan)) != NULL)
+			extension_table_delete(rel, &tuple->t_self);
+		systable_endscan(scan);
+	}
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 }

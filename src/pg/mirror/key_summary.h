@@ -31,6 +31,9 @@ extern bool key_summary_exists(Oid target, int64 signature);
 /* Adds the values of a finished sort of bigints to a key's summary, which it creates if needed. */
 extern void key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints);
 
+/* Does any key but the listed ColdKeys have a summary? */
+extern bool key_summary_has_others(Oid target, const List *keys);
+
 /* Removes the summaries of all keys but the listed ColdKeys. */
 extern void key_summary_keep(Oid target, const List *keys);
 

@@ -586,13 +586,10 @@ check_replaced_key(PendingCheck *batch)
 static void
 require_key(const Mirror *mirror, bool is_replaced)
 {
-	PendingCheck *check;
-
 	if (!is_replaced)
 		throw_missing_key(mirror,
 						  _("Add a primary key, or specify transparent => false to keep the cold rows only in the mirror."));
-	check = pending_check_begin(check_replaced_key, mirror->target, sizeof *check);
-	check->awaits_commit = true;
+	(void) pending_check_begin(check_replaced_key, mirror->target, true, sizeof(PendingCheck));
 }
 
 /*

@@ -25,7 +25,7 @@ unlink_batch(void *node)
 }
 
 void *
-pending_check_find(CheckFunction check, Oid object)
+pending_check_find(CheckFunction check, Oid object, bool awaits_commit)
 {
 	dlist_iter	iter;
 
@@ -35,14 +35,15 @@ pending_check_find(CheckFunction check, Oid object)
 
 		if (batch->subtransaction != GetCurrentSubTransactionId())
 			break;
-		if (batch->check == check && batch->object == object)
+		if (batch->check == check && batch->object == object &&
+			batch->awaits_commit == awaits_commit)
 			return batch;
 	}
 	return NULL;
 }
 
 void *
-pending_check_begin(CheckFunction check, Oid object, Size size)
+pending_check_begin(CheckFunction check, Oid object, bool awaits_commit, Size size)
 {
 	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "new keys",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -54,7 +55,8 @@ pending_check_begin(CheckFunction check, Oid object, Size size)
 		.subtransaction = GetCurrentSubTransactionId(),
 		.number = pending_check_count++,
 		.check = check,
-		.object = object
+		.object = object,
+		.awaits_commit = awaits_commit
 	};
 	MemoryContextRegisterResetCallback(context, &batch->unlink);
 	dlist_push_head(&batches, &batch->node);

@@ -33,11 +33,11 @@ extern uint64 pending_check_count;
 /* Makes each transaction run its remaining checks before it commits.  Call this at library load. */
 extern void pending_check_init(void);
 
-/* Returns the batch that this subtransaction has begun for a function and an object, or NULL. */
-extern void *pending_check_find(CheckFunction check, Oid object);
+/* Returns the batch that this subtransaction has begun with these arguments, or NULL. */
+extern void *pending_check_find(CheckFunction check, Oid object, bool awaits_commit);
 
 /* Begins such a batch, which has "size" bytes and is otherwise zeroed. */
-extern void *pending_check_begin(CheckFunction check, Oid object, Size size);
+extern void *pending_check_begin(CheckFunction check, Oid object, bool awaits_commit, Size size);
 
 /* Checks and frees a batch if it has grown large. */
 extern void pending_check_limit(PendingCheck *batch);

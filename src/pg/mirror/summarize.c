@@ -11,8 +11,8 @@
  * 3. DDL that changes the values of cold rows removes the summaries.  DML on the mirror cannot
  * change a key.  Another engine's commit makes them untrusted (cold_version.c).
  *
- * 4. Whatever adds rows removes the summaries of the keys that no longer exist.  Those would have
- * gaps if their keys were created again.
+ * 4. Whatever adds or updates rows removes the summaries of the keys that no longer exist.  Those
+ * would have gaps if their keys were created again.
  *
  * The fingerprints of deleted rows stay until the summary is built again.
  */

@@ -150,7 +150,7 @@ partition_attached(const Command *command, Oid parent, Oid child)
 			stale_mark_partition(mirror, table, false);
 	}
 	check_tables(child, command);
-	cold_constraints_verify_attached(child);
+	cold_constraints_verify(child, NULL);
 }
 
 /*

@@ -17,6 +17,7 @@
 #include "executor/execPartition.h"
 #include "storage/bufmgr.h"
 #include "storage/procarray.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -213,6 +214,7 @@ hot_table_close(HotTable *table)
 		ExecCloseIndices(leaf->info);
 		table_close(leaf->info->ri_RelationDesc, NoLock);
 	}
+	ExecCloseResultRelations(table->estate);
 	if (table->routing != NULL)
 		ExecCleanupTupleRouting(table->router, table->routing);
 	table_close(table->source, NoLock);
@@ -577,7 +579,30 @@ check_not_repacked(Relation rel)
 	}
 }
 
-/* A deferrable key is not checked, since the row's rival has a check of its own pending. */
+/*
+ * Has the server check the deferrable indexes that the current row may violate, as it does after an
+ * INSERT.  The table's other triggers are hidden from it.
+ */
+static void
+recheck_indexes(HotTable *table, List *indexes)
+{
+	ResultRelInfo info = *table->leaf->info;
+	TriggerDesc triggers = {
+		.triggers = palloc_array(Trigger, info.ri_TrigDesc->numtriggers),
+		.trig_insert_after_row = true
+	};
+
+	for (int i = 0; i < info.ri_TrigDesc->numtriggers; i++)
+	{
+		if (info.ri_TrigDesc->triggers[i].tgfoid == F_UNIQUE_KEY_RECHECK)
+			triggers.triggers[triggers.numtriggers++] = info.ri_TrigDesc->triggers[i];
+	}
+	info.ri_TrigDesc = &triggers;
+	AfterTriggerBeginQuery();
+	ExecARInsertTriggers(table->estate, &info, table->leaf->row, indexes, NULL);
+	AfterTriggerEndQuery(table->estate);
+}
+
 void
 hot_table_insert(HotTable *table, CommandId command)
 {
@@ -585,12 +610,15 @@ hot_table_insert(HotTable *table, CommandId command)
 	Relation	rel = leaf->info->ri_RelationDesc;
 	TupleDesc	desc = RelationGetDescr(rel);
 	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
+	List	   *deferrable;
 
 	check_not_repacked(rel);
 	for (int i = 0; i < desc->natts; i++)
 		leaf->row->tts_isnull[i] |= compat_is_virtual_generated(TupleDescAttr(desc, i));
 	table_tuple_insert(rel, leaf->row, command, TABLE_INSERT_NO_LOGICAL, NULL);
-	(void) compat_index_new_row(leaf->info, leaf->row, table->estate);
+	deferrable = compat_index_new_row(leaf->info, leaf->row, table->estate);
+	if (deferrable != NIL)
+		recheck_indexes(table, deferrable);
 	touch_tuple(table, &leaf->row->tts_tid);
 	MemoryContextSwitchTo(caller);
 }

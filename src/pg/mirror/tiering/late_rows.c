@@ -266,11 +266,11 @@ late_rows_add(Oid target, Oid queue, TupleTableSlot *row, const AttrNumber *attn
 {
 	/* Attached rows are checked in another way, and so get their own batch. */
 	Oid			object = command == InvalidCommandId ? target : queue;
-	LateKeys   *keys = pending_check_find(check_batch, object);
+	LateKeys   *keys = pending_check_find(check_batch, object, false);
 
 	if (keys == NULL)
 	{
-		keys = pending_check_begin(check_batch, object, sizeof *keys);
+		keys = pending_check_begin(check_batch, object, false, sizeof *keys);
 		init_batch(keys, target, command);
 	}
 	keys->command = Min(keys->command, command);

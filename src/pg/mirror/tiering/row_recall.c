@@ -16,6 +16,7 @@
 
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "parser/parsetree.h"
 #include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -79,6 +80,22 @@ may_wait(const RowRecall *recall)
 	return recall->policy == LockWaitBlock;
 }
 
+/* Raises 0A000 if the statement also changes the mirror, which would not see a row become hot. */
+static void
+check_mirror_is_unchanged(const RowRecall *recall)
+{
+	const PlannedStmt *plan = recall->statement->query->plannedstmt;
+
+	foreach_int(index, compat_result_relations(plan))
+	{
+		if (rt_fetch(index, plan->rtable)->relid == recall->mirror->target)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot change or lock a cold row of table \"%s\" in a statement that changes its mirror",
+						   get_rel_name(recall->mirror->source)));
+	}
+}
+
 /*
  * Excludes changes of the lake's rows before the first insertion, and looks for any since the
  * snapshot.  Returns false if no row can be inserted now.
@@ -93,6 +110,7 @@ prepare_insertions(RowRecall *recall)
 
 	/* The claim would take the row for a restored copy of a cold one. */
 	boundary_check_claimed(mirror);
+	check_mirror_is_unchanged(recall);
 	if (!tier_lock_recall(mirror->target, false))
 	{
 		if (!may_wait(recall))

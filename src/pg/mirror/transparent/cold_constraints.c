@@ -185,26 +185,27 @@ verify_index(const Verification *self, Relation index)
 	(void) run_query(self, query, compare_key, &comparison);
 }
 
-/* Is an index valid, but was not under a snapshot, and is it no copy of its parent's? */
+/* Is an index valid, but was not under a snapshot?  Without one, it never was. */
 static bool
 is_new_index(Relation index, Snapshot before)
 {
-	HeapTuple	old = system_row(IndexRelationId, IndexRelidIndexId, RelationGetRelid(index), before);
+	HeapTuple	old = before == NULL ? NULL :
+		system_row(IndexRelationId, IndexRelidIndexId, RelationGetRelid(index), before);
 
-	return index->rd_index->indisvalid && !index->rd_rel->relispartition &&
+	return index->rd_index->indisvalid &&
 		(old == NULL || !((Form_pg_index) GETSTRUCT(old))->indisvalid);
 }
 
-/* Verifies the unique indexes that are new since a snapshot, or all if that is NULL. */
+/* Verifies the unique indexes that are new since a snapshot.  May skip the copies of a parent's. */
 static void
-verify_indexes(const Verification *self, Snapshot before)
+verify_indexes(const Verification *self, Snapshot before, bool skips_inherited)
 {
 	foreach_oid(oid, RelationGetIndexList(self->rel))
 	{
 		Relation	index = index_open(oid, AccessShareLock);
 
 		if (index->rd_index->indisunique && index->rd_rel->relam == BTREE_AM_OID &&
-			(before == NULL || is_new_index(index, before)))
+			!(skips_inherited && index->rd_rel->relispartition) && is_new_index(index, before))
 			verify_index(self, index);
 		index_close(index, AccessShareLock);
 	}
@@ -282,7 +283,8 @@ new_constraints(Oid relid, Snapshot before)
 	while ((row = system_next(scan)) != NULL)
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(row);
-		HeapTuple	old = system_row(ConstraintRelationId, ConstraintOidIndexId, form->oid, before);
+		HeapTuple	old = before == NULL ? NULL :
+			system_row(ConstraintRelationId, ConstraintOidIndexId, form->oid, before);
 		bool		was_valid = old != NULL && ((Form_pg_constraint) GETSTRUCT(old))->convalidated;
 
 		if (form->convalidated && !was_valid && form->coninhcount == 0)
@@ -293,34 +295,19 @@ new_constraints(Oid relid, Snapshot before)
 
 /* ---- entry points ---- */
 
-/* Opens a table and its source.  Returns false instead if they have no cold rows to verify. */
-static bool
-begin_verification(Verification *self, Oid relid)
-{
-	self->mirror = transparent_mirror_containing(relid);
-	if (self->mirror == NULL || self->mirror->phase != MIRROR_TIERED ||
-		!mirror_has_cold_rows(self->mirror))
-		return false;
-	self->source = table_open(self->mirror->source, AccessShareLock);
-	self->rel = table_open(relid, AccessShareLock);
-	return true;
-}
-
-static void
-end_verification(const Verification *self)
-{
-	table_close(self->rel, NoLock);
-	table_close(self->source, NoLock);
-}
-
 void
 cold_constraints_verify(Oid relid, Snapshot before)
 {
-	Verification self;
+	Verification self = {.mirror = transparent_mirror_containing(relid)};
 
-	if (!begin_verification(&self, relid))
+	if (self.mirror == NULL || self.mirror->phase != MIRROR_TIERED ||
+		!mirror_has_cold_rows(self.mirror))
 		return;
-	verify_indexes(&self, before);
+	self.source = table_open(self.mirror->source, AccessShareLock);
+	self.rel = table_open(relid, AccessShareLock);
+
+	/* The rows of an attached table can collide in the parent's indexes. */
+	verify_indexes(&self, before, before != NULL || partition_page_count(relid) == 0);
 	foreach_ptr(HeapTupleData, row, new_constraints(relid, before))
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(row);
@@ -330,19 +317,8 @@ cold_constraints_verify(Oid relid, Snapshot before)
 		else if (form->contype == CONSTRAINT_FOREIGN && self.rel == self.source)
 			verify_reference(&self, form);
 	}
-	end_verification(&self);
-}
-
-void
-cold_constraints_verify_attached(Oid relid)
-{
-	Verification self;
-
-	if (!begin_verification(&self, relid))
-		return;
-	if (partition_page_count(relid) > 0)
-		verify_indexes(&self, NULL);
-	end_verification(&self);
+	table_close(self.rel, NoLock);
+	table_close(self.source, NoLock);
 }
 
 bool

@@ -9,14 +9,12 @@
 /*
  * Verifies the unique indexes, CHECK constraints and foreign keys that a locked table has gained or
  * validated since a snapshot, if it is transparent or a partition of such a table.  Its mirror must
- * have followed the command.  Raises the errors that the server would for a hot row.
+ * have followed the command.  "before" is NULL for a table that has been attached as a partition.
+ * Raises the errors that the server would for a hot row.
  */
 extern void cold_constraints_verify(Oid relid, Snapshot before);
 
-/* Likewise for all unique indexes of a table that has been attached as a partition. */
-extern void cold_constraints_verify_attached(Oid relid);
-
-/* Is the server's query for a new foreign key running on behalf of those functions? */
+/* Is the server's query for a new foreign key running on behalf of that function? */
 extern bool cold_constraints_are_being_verified(void);
 
 #endif							/* LAKE_COLD_CONSTRAINTS_H */

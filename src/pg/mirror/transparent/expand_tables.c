@@ -146,7 +146,7 @@ starts_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Is this the query by which the server validates a foreign key? */
+/* Is this the query by which the server validates a foreign key, or the DETACH of its target? */
 static bool
 validates_reference(const char *text)
 {
@@ -167,7 +167,7 @@ enforces_reference(const char *text)
  * rows.  Only their text tells those queries apart, and imitating it gains no access.
  *
  * Foreign keys cover all rows, although their queries say ONLY.  The exception is the referencing
- * table during ALTER TABLE, whose mirror may not have its columns yet; cold_constraints.c repeats
+ * table of a new key, whose mirror may not have its columns yet; cold_constraints.c repeats
  * that query.  The first copy for a subscription has only the hot rows, as COPY of the table does.
  */
 static void
@@ -175,7 +175,7 @@ adjust_server_entry(RangeTblEntry *rte, const char *text)
 {
 	bool		is_validation = validates_reference(text);
 	bool		is_early = is_validation && strcmp(rte->eref->aliasname, "fk") == 0 &&
-		!cold_constraints_are_being_verified();
+		strstr(text, " fk LEFT OUTER JOIN ") != NULL && !cold_constraints_are_being_verified();
 
 	if (is_early || (am_walsender && starts_with(text, "COPY (SELECT ")))
 		rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);

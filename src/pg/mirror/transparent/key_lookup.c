@@ -116,6 +116,16 @@ given_values(const ColdKey *key, const List *quals, Index rtindex)
 	return values;
 }
 
+/*
+ * Returns the conditions that every row of a query level must satisfy.  Before PostgreSQL 17, the
+ * same field holds the ON clause of a MERGE, which does not filter its source.
+ */
+static List *
+filters_of(const Query *query)
+{
+	return query->commandType == CMD_MERGE ? NIL : query_conjuncts(query->jointree->quals);
+}
+
 static Oid
 key_boundary_function(void)
 {
@@ -130,7 +140,7 @@ Expr *
 key_lookup_boundary(const Mirror *mirror, const Query *query, Index rtindex)
 {
 	Oid			type = mirror_column_type(mirror->source, mirror->tiering_column);
-	List	   *quals = query_conjuncts(query->jointree->quals);
+	List	   *quals = filters_of(query);
 	Oid			function = transparency_boundary_function();
 	List	   *arguments = list_make2(makeConst(REGCLASSOID, -1, InvalidOid, sizeof(Oid),
 												 ObjectIdGetDatum(mirror->source), false, true),

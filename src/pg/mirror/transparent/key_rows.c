@@ -86,6 +86,22 @@ part_condition(const KeyPart *part, int position, const List *rows)
 	return list_length(alternatives) == 1 ? linitial(alternatives) : make_orclause(alternatives);
 }
 
+/* Returns "CASE WHEN guard THEN condition END".  AND would not fix the order of the two. */
+static Expr *
+only_if(const Expr *guard, Expr *condition)
+{
+	CaseWhen   *branch = makeNode(CaseWhen);
+	CaseExpr   *result = makeNode(CaseExpr);
+
+	branch->expr = copyObjectImpl(guard);
+	branch->result = condition;
+	branch->location = result->location = -1;
+	result->casetype = BOOLOID;
+	result->args = list_make1(branch);
+	result->defresult = (Expr *) makeBoolConst(false, false);
+	return (Expr *) result;
+}
+
 typedef struct Visitor
 {
 	OldRowCallback callback;
@@ -112,7 +128,13 @@ key_rows_visit(const Mirror *mirror, const ColdKey *key, const List *rows, OldRo
 	Query	   *query;
 
 	foreach_ptr(const KeyPart, part, key->parts)
-		quals = lappend(quals, part_condition(part, foreach_current_index(part), rows));
+	{
+		Expr	   *condition = part_condition(part, foreach_current_index(part), rows);
+
+		if (key->predicate != NULL && !IsA(part->value, Var))
+			condition = only_if(key->predicate, condition);
+		quals = lappend(quals, condition);
+	}
 	query = tier_select_from_source(mirror, list_make1(whole_row), make_ands_explicit(quals));
 	tier_union_replace(query, 1, mirror, TIER_OLD_ROWS);
 	(void) internal_run(query, receive_row, &(Visitor) {callback, arg});

@@ -167,13 +167,6 @@ check_keys(PendingCheck *batch)
 	UnregisterSnapshot(latest);
 }
 
-/* Likewise.  The second function gives the deferrable keys of a leaf a batch of their own. */
-static void
-check_deferrable_keys(PendingCheck *batch)
-{
-	check_keys(batch);
-}
-
 /* ---- collecting keys ---- */
 
 /* Has an UPDATE changed a column that a key depends on? */
@@ -204,13 +197,11 @@ changes_key(const ColdKey *key, TupleTableSlot *old, TupleTableSlot *row)
 static LeafKeys *
 batch_for(Oid source, Oid leaf, bool is_deferrable)
 {
-	CheckFunction check = is_deferrable ? check_deferrable_keys : check_keys;
-	LeafKeys   *keys = pending_check_find(check, leaf);
+	LeafKeys   *keys = pending_check_find(check_keys, leaf, is_deferrable);
 
 	if (keys == NULL)
 	{
-		keys = pending_check_begin(check, leaf, sizeof *keys);
-		keys->batch.awaits_commit = is_deferrable;
+		keys = pending_check_begin(check_keys, leaf, is_deferrable, sizeof *keys);
 		keys->source = source;
 	}
 	return keys;

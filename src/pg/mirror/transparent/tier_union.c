@@ -106,8 +106,8 @@ tier_empty_entry(void)
 }
 
 /*
- * Locks a table, and returns an entry for it.  marker becomes its enrname, which keeps the entry
- * from being replaced in turn.
+ * Locks a table, and returns an entry for it.  marker, unless it is NULL, becomes its enrname, which
+ * keeps the entry from being replaced in turn.
  */
 static RangeTblEntry *
 table_entry(Oid relid, const char *marker)
@@ -122,7 +122,7 @@ table_entry(Oid relid, const char *marker)
 	rte->inh = rte->relkind == RELKIND_PARTITIONED_TABLE;
 	rte->inFromCl = true;
 	rte->eref = makeAlias(get_rel_name(relid), NIL);
-	rte->enrname = pstrdup(marker);
+	rte->enrname = marker == NULL ? NULL : pstrdup(marker);
 	return rte;
 }
 
@@ -194,10 +194,9 @@ is_old(const TierUnion *self, Oid relid)
 Query *
 tier_select_from_source(const Mirror *mirror, const List *exprs, Expr *qual)
 {
-	RangeTblEntry *rte = table_entry(mirror->source, INTERNAL_ENTRY_NAME);
+	RangeTblEntry *rte = table_entry(mirror->source, NULL);
 
 	rte->inh = true;
-	rte->enrname = NULL;
 	return select_as_owner(rte, exprs, qual);
 }
 

@@ -113,6 +113,7 @@ recall_key(const Upsert *self, const ColdKey *key, KeyValues *values)
 	RowRecall  *recall;
 	bool		is_complete;
 
+	/* Wait for an eviction before the snapshot, which must see it. */
 	write_statement_pin(self->statement, self->mirror);
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	recall = row_recall_begin(self->statement, self->mirror, GetActiveSnapshot(), LockWaitBlock);
