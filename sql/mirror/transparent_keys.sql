@@ -49,6 +49,7 @@ INSERT INTO statements (statement) VALUES
   ($$WITH i AS (INSERT INTO users (id) VALUES (30) ON CONFLICT (id) DO UPDATE SET team = 0 RETURNING seat) TABLE i$$);
 SELECT n, left(try(statement), 12), same(statement) FROM statements ORDER BY n;
 INSERT INTO users (id, team) VALUES (30, 50);
+INSERT INTO users (id, at, team) VALUES (30, ago(138), 50);
 COPY users (id, team) FROM stdin;
 50	50
 30	51
@@ -60,6 +61,18 @@ UPDATE users SET seat = 30 WHERE id = 1;
 UPDATE users SET seat = 1 WHERE id = 30;
 COMMIT;
 UPDATE users SET seat = 31 WHERE id = 1;
+
+-- A deferrable key that is not deferred is checked earlier.
+BEGIN;
+UPDATE users SET seat = 31 WHERE id = 1;
+SET CONSTRAINTS ALL IMMEDIATE;
+ROLLBACK;
+BEGIN;
+ALTER TABLE events ADD CONSTRAINT one_code UNIQUE (code) DEFERRABLE;
+SELECT try($$UPDATE events SET code = 'c40' WHERE id = 1 RETURNING id$$);
+SET CONSTRAINTS one_code DEFERRED;
+UPDATE events SET code = 'c40' WHERE id = 1 RETURNING id;
+COMMIT;
 
 -- The summary follows the rows that change and are evicted again, and a key that is freed.
 UPDATE users SET id = 70 WHERE id = 32;
@@ -152,6 +165,17 @@ ALTER TABLE users ADD EXCLUDE (seat WITH =);
 CREATE UNIQUE INDEX users_folded ON users (is_active, folded(email));
 CALL lake.refresh_mirrors('users');
 INSERT INTO users (id, team, email, is_active) VALUES (50, 50, 'u31@X', false);
+
+-- A row whose values are stored out of line can be changed by the statement that recalls it.
+CREATE TABLE long (id int PRIMARY KEY, at date, body text);
+ALTER TABLE long ALTER body SET STORAGE EXTERNAL;
+INSERT INTO long SELECT n, ago(200), repeat('x', 10000) FROM generate_series(1, 4) n;
+SELECT FROM lake.mirror('long', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('long');
+DELETE FROM long WHERE id = 1 RETURNING length(body);
+UPDATE long SET body = body || 'y' WHERE id = 2;
+INSERT INTO long VALUES (3) ON CONFLICT (id) DO UPDATE SET body = 'short';
+SELECT id, length(body) FROM long ORDER BY id;
 
 -- The summary has many pages, and gets more rows later.
 CREATE TABLE many (id uuid PRIMARY KEY, at date);

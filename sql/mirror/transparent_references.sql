@@ -26,6 +26,18 @@ DELETE FROM tenants WHERE id IN (1, 2);
 SELECT count(*), max(tenant) FROM parted;
 ROLLBACK;
 
+-- An update that keeps a reference does not check it again, and so leaves no trigger pending.
+BEGIN;
+DELETE FROM prices WHERE amount > 36;
+ALTER TABLE events ADD FOREIGN KEY (amount) REFERENCES prices INITIALLY DEFERRED NOT VALID;
+UPDATE events SET code = 'updated' WHERE id = 40;
+SELECT FROM events WHERE id = 39 FOR UPDATE;
+UPDATE events SET code = 'locked' WHERE id = 39;
+INSERT INTO events (id) VALUES (38) ON CONFLICT (id) DO UPDATE SET code = 'upserted';
+ALTER TABLE events ADD note text;
+UPDATE events SET amount = 99 WHERE id = 37;
+COMMIT;
+
 -- A new foreign key is verified on the cold rows.
 DELETE FROM prices WHERE amount = 39;
 ALTER TABLE events ADD FOREIGN KEY (amount) REFERENCES prices;

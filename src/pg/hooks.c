@@ -472,6 +472,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	uint64		batches_before = pending_check_count;
 	bool		is_reassign = IsA(statement->utilityStmt, ReassignOwnedStmt);
 	bool		is_lock = IsA(statement->utilityStmt, LockStmt);
+	bool		is_set_constraints = IsA(statement->utilityStmt, ConstraintsSetStmt);
 	bool		is_update = runs_our_script(statement->utilityStmt);
 	const char *following = ddl_following_command;
 
@@ -507,6 +508,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	}
 	run_next_utility(&call, is_read_only_tree);
 	pending_check_run(batches_before);
+	if (is_set_constraints)
+		pending_check_set_constraints((ConstraintsSetStmt *) statement->utilityStmt);
 	if (is_lock)
 		table_statement_lock_views((LockStmt *) statement->utilityStmt);
 	/* An update before the restart would stop all lake tables until then. */

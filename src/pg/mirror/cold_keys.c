@@ -12,7 +12,9 @@
 #include "access/htup_details.h"
 #include "access/relation.h"
 #include "access/stratnum.h"
+#include "catalog/dependency.h"
 #include "catalog/pg_am.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
 #include "catalog/pg_type.h"
 #include "common/hashfn.h"
@@ -160,6 +162,14 @@ index_tree(HeapTuple row, AttrNumber column)
 	return is_null ? NULL : stringToNode(TextDatumGetCString(value));
 }
 
+static bool
+is_initially_deferred(Oid index)
+{
+	HeapTuple	row = system_cached_row(CONSTROID, get_index_constraint(index));
+
+	return ((Form_pg_constraint) GETSTRUCT(row))->condeferred;
+}
+
 /* Returns the key of a unique index. */
 static ColdKey *
 index_key(Relation rel, Relation index, const KeyTables *tables)
@@ -173,6 +183,7 @@ index_key(Relation rel, Relation index, const KeyTables *tables)
 
 	key->index = RelationGetRelid(index);
 	key->is_deferrable = !form->indimmediate;
+	key->is_initially_deferred = key->is_deferrable && is_initially_deferred(key->index);
 	key->nulls_are_equal = form->indnullsnotdistinct;
 	for (int i = 0; i < form->indnkeyatts; i++)
 	{

@@ -32,6 +32,7 @@ typedef struct ColdKey
 {
 	Oid			index;			/* InvalidOid for a foreign key */
 	bool		is_deferrable;
+	bool		is_initially_deferred;
 	bool		nulls_are_equal;
 	List	   *parts;			/* KeyParts; may be NIL */
 	Expr	   *predicate;		/* on the source, or NULL */

@@ -14,6 +14,8 @@
 
 uint64		pending_check_count = 0;
 
+static bool has_deferred = false;
+
 /* The PendingChecks, newest first */
 static dlist_head batches = DLIST_STATIC_INIT(batches);
 
@@ -112,6 +114,31 @@ void
 pending_check_run(uint64 since)
 {
 	run_batches(since, false);
+}
+
+static void
+forget_deferral(void *arg)
+{
+	has_deferred = false;
+}
+
+void
+pending_check_set_constraints(const ConstraintsSetStmt *command)
+{
+	static MemoryContextCallback forget = {forget_deferral};
+
+	if (!command->deferred && command->constraints == NIL)
+		run_batches(0, true);
+	if (!command->deferred || has_deferred)
+		return;
+	MemoryContextRegisterResetCallback(TopTransactionContext, &forget);
+	has_deferred = true;
+}
+
+bool
+pending_check_has_deferred(void)
+{
+	return has_deferred;
 }
 
 /* Implements xact_check_hook. */

@@ -8,6 +8,7 @@
 #define LAKE_PENDING_CHECK_H
 
 #include "lib/ilist.h"
+#include "nodes/parsenodes.h"
 
 typedef struct PendingCheck PendingCheck;
 
@@ -44,5 +45,11 @@ extern void pending_check_limit(PendingCheck *batch);
 
 /* Checks and frees the batches that were begun since pending_check_count had a value. */
 extern void pending_check_run(uint64 since);
+
+/* Follows a SET CONSTRAINTS command that has run. */
+extern void pending_check_set_constraints(const ConstraintsSetStmt *command);
+
+/* Has such a command deferred any constraint in this transaction? */
+extern bool pending_check_has_deferred(void);
 
 #endif							/* LAKE_PENDING_CHECK_H */

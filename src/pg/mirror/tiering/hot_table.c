@@ -553,7 +553,8 @@ hot_table_check_index(HotTable *table, Oid index)
 
 	for (int i = 0; i < info->ri_NumIndices; i++)
 	{
-		if (RelationGetRelid(info->ri_IndexRelationDescs[i]) == index)
+		if (OidIsValid(index) ? RelationGetRelid(info->ri_IndexRelationDescs[i]) == index :
+			i == table->leaf->key_index)
 			check_position(table, i);
 	}
 }

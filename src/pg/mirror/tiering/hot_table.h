@@ -44,7 +44,10 @@ extern Timestamp hot_table_time(const HotTable *table);
 /* Finds the current row.  Sets *holder to the transaction for ROW_IS_BUSY. */
 extern RowPlace hot_table_find(HotTable *table, TransactionId *holder);
 
-/* Raises 23505 if a live row of the heap has the current row's key in a unique index. */
+/*
+ * Raises 23505 if a live row of the heap has the current row's key in a unique index.  InvalidOid
+ * stands for the index of the mirror's key.
+ */
 extern void hot_table_check_index(HotTable *table, Oid index);
 
 /*

@@ -31,6 +31,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/pending_check.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/tiering/hot_table.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 
@@ -173,7 +174,29 @@ typedef struct KeyReport
 {
 	const Mirror *mirror;
 	const char *detail;
+	TupleTableSlot *key;
 } KeyReport;
+
+/*
+ * Raises 23505 in the server's words, which applications parse, if the heap of a transparent table
+ * still has the new row with a key.  The key includes all columns that choose a partition.
+ */
+static void
+report_like_server(const Mirror *mirror, TupleTableSlot *key)
+{
+	HotTable   *table = hot_table_open(mirror, GetActiveSnapshot());
+	TupleTableSlot *row = ExecStoreAllNullTuple(hot_table_slot(table));
+
+	foreach_node(String, name, mirror_columns(mirror->queue))
+	{
+		int			i = get_attnum(mirror->source, name->sval) - 1;
+
+		row->tts_values[i] = slot_getattr(key, foreach_current_index(name) + 1, &row->tts_isnull[i]);
+	}
+	hot_table_route(table);
+	hot_table_check_index(table, InvalidOid);
+	hot_table_close(table);
+}
 
 /* RowCallback: describes the row's key in the KeyReport arg. */
 static void
@@ -182,6 +205,9 @@ describe_conflict(TupleTableSlot *row, void *arg)
 	KeyReport  *report = arg;
 
 	report->detail = mirror_describe_key(report->mirror, row);
+	report->key = MakeSingleTupleTableSlot(CreateTupleDescCopy(row->tts_tupleDescriptor),
+										   &TTSOpsVirtual);
+	ExecCopySlot(report->key, row);
 }
 
 /*
@@ -206,6 +232,8 @@ reject_cold_keys(const LateKeys *found)
 	if (mirror_run_query(mirror, select_keys(&scope, mirror, from), describe_conflict,
 						 &report) == 0)
 		return;
+	if (mirror->is_transparent && !is_attach)
+		report_like_server(mirror, report.key);
 	if (pg_class_aclcheck(mirror->source, GetUserId(), ACL_SELECT) != ACLCHECK_OK ||
 		check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED)
 		report.detail = NULL;

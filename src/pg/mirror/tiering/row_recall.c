@@ -14,6 +14,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -130,7 +131,7 @@ try_insert(RowRecall *recall, TransactionId *holder)
 	{
 		check_limit(recall, 1);
 		hot_table_insert(recall->table, recall->statement->recall_command);
-		recall->statement->recalled_rows++;
+		write_statement_note_recall(recall->statement);
 	}
 	tier_unlock_time(target, time);
 	return place;
@@ -251,6 +252,10 @@ row_recall_end(RowRecall *recall)
 		recall_postponed_rows(recall);
 	is_complete = !recall->is_outdated;
 	hot_table_close(recall->table);
+
+	/* TOAST values have the current command ID, under which they could not be deleted. */
+	if (recall->may_insert)
+		CommandCounterIncrement();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(recall->context);
 	return is_complete;

@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -18,6 +19,9 @@
 
 /* The WriteStatements, newest first */
 static dlist_head statements = DLIST_STATIC_INIT(statements);
+
+/* The IDs under which this transaction has recalled rows, in TopTransactionContext */
+static Bitmapset *recall_commands = NULL;
 
 /* Does a plan do nothing to existing rows but read them? */
 static bool
@@ -181,4 +185,38 @@ write_statement_push_snapshot(const EState *estate)
 			statement->query->estate->es_plannedstmt == estate->es_plannedstmt)
 			GetActiveSnapshot()->curcid = statement->recall_command;
 	}
+}
+
+static void
+forget_recalls(void *arg)
+{
+	recall_commands = NULL;
+}
+
+void
+write_statement_note_recall(WriteStatement *statement)
+{
+	static MemoryContextCallback forget = {forget_recalls};
+	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
+
+	if (recall_commands == NULL)
+		MemoryContextRegisterResetCallback(TopTransactionContext, &forget);
+	recall_commands = bms_add_member(recall_commands, statement->recall_command);
+	statement->recalled_rows++;
+	MemoryContextSwitchTo(caller);
+}
+
+bool
+write_statement_any_recalled(void)
+{
+	return recall_commands != NULL;
+}
+
+bool
+write_statement_has_recalled(TupleTableSlot *row)
+{
+	HeapTupleHeader header = ExecFetchSlotHeapTuple(row, false, NULL)->t_data;
+
+	return TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(header)) &&
+		bms_is_member(HeapTupleHeaderGetCmin(header), recall_commands);
 }

@@ -44,4 +44,11 @@ extern void write_statement_pin(WriteStatement *statement, const Mirror *mirror)
 /* Pushes the snapshot of an executor, in a form that does not see its statement's recalls. */
 extern void write_statement_push_snapshot(const EState *estate);
 
+/* Counts a row that a statement has inserted under its recall_command. */
+extern void write_statement_note_recall(WriteStatement *statement);
+
+/* Has this transaction recalled any row, or inserted the heap tuple in a slot by a recall? */
+extern bool write_statement_any_recalled(void);
+extern bool write_statement_has_recalled(TupleTableSlot *row);
+
 #endif							/* LAKE_WRITE_STATEMENT_H */

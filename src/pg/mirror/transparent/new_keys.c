@@ -7,7 +7,8 @@
  * 2. The summary excludes nearly all keys, so that inserts do not need the lake.  For the others,
  * the index itself decides whether a cold row would collide.
  *
- * 3. A deferrable key is checked at commit, since the server does not tell whether it is deferred.
+ * 3. The server does not tell whether a key is deferred.  One that may be is checked at commit, or
+ * by SET CONSTRAINTS ALL IMMEDIATE.
  *
  * A new row with the key and the time of a cold row hides that from the scan here, because it has
  * been queued.  late_rows.c finds those.
@@ -202,15 +203,15 @@ changes_key(const ColdKey *key, TupleTableSlot *old, TupleTableSlot *row)
 }
 
 static LeafKeys *
-batch_for(Oid source, Oid leaf, bool is_deferrable)
+batch_for(Oid source, Oid leaf, bool is_deferred)
 {
-	CheckFunction check = is_deferrable ? check_deferrable_keys : check_keys;
+	CheckFunction check = is_deferred ? check_deferrable_keys : check_keys;
 	LeafKeys   *keys = pending_check_find(check, leaf);
 
 	if (keys == NULL)
 	{
 		keys = pending_check_begin(check, leaf, sizeof *keys);
-		keys->batch.awaits_commit = is_deferrable;
+		keys->batch.awaits_commit = is_deferred;
 		keys->source = source;
 	}
 	return keys;
@@ -257,11 +258,17 @@ copy_key(const ColdKey *key, const KeyValues *values, uint64 fingerprint)
 	return copy;
 }
 
+static bool
+may_be_deferred(const ColdKey *key)
+{
+	return key->is_initially_deferred || (key->is_deferrable && pending_check_has_deferred());
+}
+
 static void
 add_key(Oid source, Oid leaf, const ColdKey *key, const KeyValues *values)
 {
 	uint64		fingerprint = cold_key_fingerprint(key, values);
-	LeafKeys   *keys = batch_for(source, leaf, key->is_deferrable);
+	LeafKeys   *keys = batch_for(source, leaf, may_be_deferred(key));
 	MemoryContext caller = MemoryContextSwitchTo(keys->batch.context);
 	IndexKeys  *index = index_keys(keys, key);
 

@@ -11,6 +11,7 @@
 
 #include "pg/mirror/tiering/row_recall.h"
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/kept_references.h"
 #include "pg/mirror/transparent/run_checks.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
@@ -219,4 +220,5 @@ write_checks_finish(QueryDesc *query)
 {
 	if (!run_checks(query, true))
 		row_recall_throw_outdated();
+	kept_references_skip(query->estate);
 }

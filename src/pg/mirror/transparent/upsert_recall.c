@@ -21,6 +21,7 @@
 #include "pg/mirror/key_summary.h"
 #include "pg/mirror/tiering/row_recall.h"
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/kept_references.h"
 #include "pg/mirror/transparent/key_rows.h"
 #include "pg/mirror/transparent/upsert_recall.h"
 #include "pg/planner/time_travel.h"
@@ -146,6 +147,7 @@ lakefdw_recall_conflicts(PG_FUNCTION_ARGS)
 				row_recall_throw_outdated();
 			CHECK_FOR_INTERRUPTS();
 		}
+		kept_references_skip(self->statement->query->estate);
 	}
 	PG_RETURN_BOOL(true);
 }
