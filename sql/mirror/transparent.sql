@@ -125,6 +125,14 @@ SELECT tableoid::regclass, ctid FROM parted WHERE id = 1;
 SELECT ctid FROM parted WHERE id = 40;
 SELECT count(*) FROM events TABLESAMPLE SYSTEM (100);
 
+-- The first rows in the order of an index come from that, and from the mirror.
+BEGIN;
+SET LOCAL enable_seqscan = off;
+SELECT same(format('SELECT id FROM parted ORDER BY id %s', tail))
+FROM unnest('{LIMIT 3, DESC LIMIT 3, LIMIT 4 OFFSET 18, DESC LIMIT 4 OFFSET 18}'::text[]) tail;
+SELECT try('EXPLAIN (COSTS OFF) SELECT * FROM parted ORDER BY id LIMIT 3') ~ 'Limit.*Append.*Limit.*Index';
+ROLLBACK;
+
 -- The settings that select a version do not apply.
 SET lakefdw.as_of = '2001-01-01';
 SELECT count(*) FROM parted;

@@ -54,6 +54,7 @@
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
+#include "pg/mirror/transparent/first_rows.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/whole_table.h"
@@ -255,7 +256,10 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 	if (rte->rtekind == RTE_FUNCTION)
 		files_scan_add_path(rel, rte);
 	else if (rte->rtekind == RTE_SUBQUERY && rte->inh)
+	{
 		whole_table_correct_cost(root, rel);
+		first_rows_add_path(root, rel);
+	}
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
 		source_paths_add(root, rel, rte);
 	vector_hooks.relation_paths(root, rel, rte);

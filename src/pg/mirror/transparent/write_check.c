@@ -25,9 +25,9 @@
 #include "parser/parse_relation.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 
 #include "pg/mirror/transparent/query_traits.h"
+#include "pg/mirror/transparent/row_count.h"
 #include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
@@ -292,56 +292,6 @@ can_follow_limit(const Check *check)
 											  query->limitOffset));
 }
 
-static Node *
-bigint_constant(int64 value)
-{
-	return (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64), Int64GetDatum(value), false,
-							  FLOAT8PASSBYVAL);
-}
-
-/* Returns a call of a function of two bigints. */
-static Node *
-bigint_call(Oid function, Node *left, Node *right)
-{
-	return (Node *) makeFuncExpr(function, INT8OID, list_make2(left, right), InvalidOid, InvalidOid,
-								 COERCE_EXPLICIT_CALL);
-}
-
-/* Returns GREATEST or LEAST of two bigints, which ignore a null. */
-static Node *
-bigint_extreme(MinMaxOp operation, Node *left, Node *right)
-{
-	MinMaxExpr *extreme = makeNode(MinMaxExpr);
-
-	extreme->minmaxtype = INT8OID;
-	extreme->op = operation;
-	extreme->args = list_make2(left, right);
-	extreme->location = -1;
-	return (Node *) extreme;
-}
-
-/*
- * Returns the sum of two numbers of rows, or null if the first is.  The sum stops at the largest
- * bigint, which some applications write for no limit.
- */
-static Node *
-add_rows(Node *count, Node *more)
-{
-	Node	   *room = bigint_call(F_INT8MI, bigint_constant(PG_INT64_MAX), copyObject(more));
-
-	return bigint_call(F_INT8PL, bigint_call(F_INT8SMALLER, copyObject(count), room), more);
-}
-
-/* Returns LIMIT plus OFFSET, since the rows that are skipped are locked too. */
-static Node *
-locked_row_count(const Query *query)
-{
-	if (query->limitOffset == NULL)
-		return copyObject(query->limitCount);
-	return add_rows(query->limitCount,
-					bigint_extreme(IS_GREATEST, copyObject(query->limitOffset), bigint_constant(0)));
-}
-
 /* Returns a SELECT of no columns that has the FROM and WHERE clauses of a query. */
 static Query *
 select_matches(const Query *query)
@@ -466,7 +416,7 @@ static void
 check_first_rows(Query *statement, const Check *check)
 {
 	Query	   *all = select_matches(check->query);
-	Node	   *wanted = locked_row_count(check->query);
+	Node	   *wanted = row_count_of(check->query);
 	Query	   *first;
 
 	all->targetList = check_columns(check, expose_row(check->query, &check->table), wanted);
@@ -474,7 +424,7 @@ check_first_rows(Query *statement, const Check *check)
 								  sort_columns(check->query, list_length(all->targetList)));
 	all->sortClause = check->query->sortClause;
 	first = copyObject(all);
-	first->limitCount = add_rows(wanted, bigint_constant(SPARE_ROWS));
+	first->limitCount = row_count_plus(wanted, SPARE_ROWS);
 	first->limitOption = LIMIT_OPTION_COUNT;
 	add_check(statement, check, first, first, ROWS_CHECK);
 	add_check(statement, check, all, all, RESERVE_CHECK);
