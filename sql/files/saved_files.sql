@@ -120,6 +120,20 @@ SELECT hint(E'none,a\n3,b\n', 'id text, s text');
 SELECT ways(code || E',a\n3,b\n', 'id text, s text'), ways(code || E',a\n3,b\n', 'id text, s text', $$, header 'false'$$)
 FROM unnest(ARRAY['A7', '12b']) code;
 SELECT peek('a.csv', header || E'\n3,b,4\n') FROM unnest(ARRAY['Q1,s,Q2', 'id,s,Q2']) header;
+
+-- One code above numbers is a name, unless the line has a sign of data.
+SELECT first, peek('a.csv', first || E'\nx,3\ny,4\n') FROM unnest(ARRAY['name,Q1', 'id,x1', 'date,pm25',
+  'country,y2020', 'country,2020Q1', 'y,Q1', 'z,<5', '007,Q1']) first;
+SELECT peek('a.csv', contents) FROM unnest(ARRAY[E'x1,label\n3,a\n', E'CO2,site\n0.5,a\n']) contents;
+
+-- A count of unknown units is neither an interval nor a date.  The hint declares it as numeric.
+SELECT value, type, ways(format(E'k;d\n1;%s\n', value), 'k int, d ' || type, $$, header 'true'$$),
+  ways(format('{"k": 1, "d": %s}', value), 'k int, d ' || type, name => 'a.json')
+FROM (VALUES ('90000', 'interval'), ('90000', 'numeric'), ('0', 'interval'), ('"1,5 hours"', 'interval'),
+  ('"1 day, 2:03:04"', 'interval'), ('1709510101', 'date'), ('20240304', 'date')) v (value, type);
+CREATE TYPE lap AS (took interval);
+SELECT peek('a.json', '{"d": [90000]}', 'd interval[]'), peek('a.json', '{"d": {"took": 90000}}', 'd lap'),
+  peek('a.csv', E'k,d\n1,""\n', 'k int, d interval');
 CALL put('blank/1.csv', E'\n');
 SELECT ways(E'k,n\nx,1\n', 'k text, n text', name => 'blank/2.csv'),
   outcome(format('CREATE TABLE t (k text, n text); COPY t FROM %L (format csv)', 'file://' || here('blank')));
@@ -191,6 +205,17 @@ FROM unnest(ARRAY['moved', 'moved_json', 'grown', 'grown_json']) path,
 WHERE path ~ 'moved' OR columns !~ 'customer' GROUP BY path, columns ORDER BY path, columns;
 SELECT replace(outcome(format($$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files
   OPTIONS (location %L, format 'parquet', sample_files '2')$$, here('moved'))), here(''), '');
+
+-- The only file with the old name is not among the eight that are always sampled.
+DO $$ BEGIN
+  FOR i IN 10 .. 25 LOOP
+    CALL put(format('brief_json/%s.json', i), format('{"id": 1%s}',
+      CASE WHEN i = 11 THEN ', "buyer": 7' WHEN i > 11 THEN ', "customer": 7' END));
+  END LOOP;
+END $$;
+SELECT replace(outcome(format(command, 'file://' || here('brief_json'))), here(''), '') FROM unnest(ARRAY[
+  $$CREATE TABLE t (id int, buyer int); COPY t FROM %L (format 'json')$$,
+  $$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files OPTIONS (location %L, format 'json')$$]) command;
 
 -- The hint works for a table that existed before the new name.
 \set location :here '/moved'

@@ -139,13 +139,18 @@ copy_survey_enable_worker(CopyReader *reader, List *source)
 void
 copy_survey_check_keys(CopyReader *reader)
 {
-	if (reader->text->spelling.survey == NULL || !key_sample_is_needed(reader->text))
+	if (reader->text->spelling.survey == NULL || reader->text->json == NULL)
 		return;
 	if (reader->key_sample == NULL)
+		reader->key_sample = key_sample_create((LakeArena *) GetMemoryChunkContext(reader));
+	key_sample_note_file(reader->key_sample, reader->text, name_to_lake(reader->chunk.name));
+	if (!key_sample_is_needed(reader->text))
+		return;
+	if (key_sample_is_incomplete(reader->key_sample, reader->text))
 	{
 		TextSurvey	survey = describe_files(reader);
 
-		reader->key_sample = key_sample_take((LakeArena *) GetMemoryChunkContext(reader), &survey);
+		key_sample_complete(reader->key_sample, reader->text, &survey);
 	}
 	key_sample_check(reader->key_sample, reader->text, name_to_lake(reader->chunk.name));
 }

@@ -5,6 +5,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "mb/pg_wchar.h"
 #include "parser/parse_coerce.h"
 #include "utils/builtins.h"
@@ -33,6 +34,7 @@
 typedef struct TrialColumn
 {
 	char	   *first;			/* its field in the first line, or "" */
+	bool		is_repeated;	/* has another line the same field? */
 	TypeEvidence evidence;		/* of the other lines */
 } TrialColumn;
 
@@ -66,6 +68,8 @@ typedef struct HeaderVotes
 	int			matches;		/* name a declared column */
 	int			names;			/* do not parse as their column's type */
 	int			codes;			/* those names that look like A7 */
+	int			identifiers;	/* those codes that could identify their row */
+	int			repeats;		/* occur again in their column of text */
 	int			values;			/* parse as their column's type */
 	int			years;			/* those values that could also name a column */
 	int			likely_values;	/* in text columns, which accept anything */
@@ -139,7 +143,10 @@ add_line(DialectTrial *trial, const TextFile *file)
 		if (is_first)
 			trial->columns[i].first = lake_strdup(trial->arena, text);
 		else if (i < trial->column_count)
+		{
+			trial->columns[i].is_repeated |= strcmp(text, trial->columns[i].first) == 0;
 			add_value(&trial->columns[i].evidence, text);
+		}
 	}
 	for (int i = 0; DELIMITERS[i] != '\0'; i++)
 		trial->has_delimiter[i] |= strchr(file->line, DELIMITERS[i]) != NULL;
@@ -210,10 +217,16 @@ is_declared(const DialectTrial *trial, int index)
 }
 
 static bool
+begins_with_year(const char *text)
+{
+	return strspn(text, "0123456789") == 4 &&
+		(strncmp(text, "19", 2) == 0 || strncmp(text, "20", 2) == 0);
+}
+
+static bool
 is_year(const char *text)
 {
-	return strlen(text) == 4 && strspn(text, "0123456789") == 4 &&
-		(strncmp(text, "19", 2) == 0 || strncmp(text, "20", 2) == 0);
+	return strlen(text) == 4 && begins_with_year(text);
 }
 
 /* Has a field a digit but no word, as A7, 12b and <5 have? */
@@ -231,6 +244,22 @@ is_code(const char *text)
 		letters += is_lower_case || (*at >= 'A' && *at <= 'Z');
 	}
 	return strpbrk(text, "0123456789") != NULL && (!has_lower_case || letters < MIN_WORD_LETTERS);
+}
+
+/* Does a code begin as a column's name does, like Q1 and 2024Q1, and unlike 12b and <5? */
+static bool
+begins_like_name(const char *text)
+{
+	text += strspn(text, " ");
+	return strchr("0123456789<>~+-", text[0]) == NULL || begins_with_year(text);
+}
+
+/* Is a code unlike a name, or does it stand where keys do, as A7 in a first column of integers? */
+static bool
+is_identifier(const char *text, int index, Oid type)
+{
+	return !begins_like_name(text) ||
+		(index == 0 && type == INT8OID && text[0] >= 'A' && text[0] <= 'Z');
 }
 
 static HeaderVotes
@@ -252,7 +281,10 @@ count_votes(const DialectTrial *trial)
 		add_value(&first, text);
 		type = inferred_type_of_values(column->evidence.has_values ? &column->evidence : &first);
 		if (type == TEXTOID)
+		{
 			votes.likely_values += text[strspn(text, "0123456789 +-.,:/$%")] == '\0';
+			votes.repeats += column->is_repeated;
+		}
 		else if (first.null_marker != NULL || inferred_type_is_special(text) ||
 				 value_category(text, &first) == TypeCategory(type))
 		{
@@ -263,6 +295,7 @@ count_votes(const DialectTrial *trial)
 		{
 			votes.names++;
 			votes.codes += is_code(text);
+			votes.identifiers += is_code(text) && is_identifier(text, i, type);
 		}
 	}
 	return votes;
@@ -320,8 +353,9 @@ detect_header(const DialectTrial *trial)
 	FirstLine	first = judge_first_line(trial);
 	HeaderVotes votes = count_votes(trial);
 
-	/* One code above numbers may be the odd value of a column of text. */
-	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.names == 1 && votes.codes == 1)
+	/* One code above numbers is a name, as in "region,Q1", unless the line has a sign of data. */
+	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.names == 1 && votes.codes == 1 &&
+		votes.identifiers + votes.repeats + votes.likely_values > 0)
 		first = FIRST_IS_UNCLEAR;
 	if (first == FIRST_IS_UNCLEAR && !trial->has_failed &&
 		!(trial->is_ragged && options_find_local(trial->options, "null_padding") == NULL))

@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/json_fields.h"
+#include "pg/csv_json/text_spelling.h"
 #include "pg/csv_json/unused_keys.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
@@ -174,6 +175,7 @@ typedef struct JsonColumn
 	bool		is_json;
 	bool		is_hstore;
 	bool		is_integer;
+	Oid			type;			/* not a domain */
 	bool		has_string;		/* in matched_line? */
 	struct JsonColumn *element; /* of an array type */
 	JsonFields *attributes;		/* of a composite type */
@@ -224,6 +226,7 @@ describe_type(JsonColumn *column, Oid type)
 {
 	check_stack_depth();
 	type = getBaseType(type);
+	column->type = type;
 	column->is_wanted = true;
 	column->is_json = type == JSONOID || type == JSONBOID;
 	column->is_hstore = is_hstore(type);
@@ -303,6 +306,14 @@ append_quoted(StringInfo literal, const char *text)
 	appendStringInfoChar(literal, '"');
 }
 
+/* Appends the input for an element or an attribute. */
+static void
+append_item(StringInfo literal, const JsonColumn *item, const char *text)
+{
+	text_spelling_check_unit(item->type, text);
+	append_quoted(literal, text);
+}
+
 /*
  * Appends a JSON value to an array literal.  A nested array becomes another
  * dimension, unless the element type can itself hold an array.
@@ -326,7 +337,7 @@ append_element(void *arg, const JsonMember *member)
 	else if (member->token == JSON_TOKEN_NULL)
 		appendStringInfoString(&array->text, "NULL");
 	else
-		append_quoted(&array->text, column_input(array->element, member));
+		append_item(&array->text, array->element, column_input(array->element, member));
 }
 
 static char *
@@ -343,7 +354,7 @@ record_literal(JsonFields *attributes, LakeBytes json)
 		if (i > 0)
 			appendStringInfoChar(literal, ',');
 		if (values[i] != NULL)
-			append_quoted(literal, values[i]);
+			append_item(literal, &attributes->columns[i], values[i]);
 	}
 	appendStringInfoChar(literal, ')');
 	return literal->data;

@@ -21,6 +21,9 @@
 
 #define MAX_KEYS		10000
 
+/* Any further files share this bit of SampledKey.files. */
+#define LAST_BIT		31
+
 typedef struct SampledKey
 {
 	const char *name;
@@ -29,10 +32,20 @@ typedef struct SampledKey
 	bool		is_usual;		/* do most records of any file have it? */
 } SampledKey;
 
+/* The first finished file that had a column */
+typedef struct Supplier
+{
+	const char *location;
+	bool		is_sampled;
+} Supplier;
+
 struct KeySample
 {
 	LAKE_ARRAY(SampledKey *) keys;
 	BytesMap	by_name;
+	BytesMap	suppliers;		/* by the name of the column */
+	int			file_count;
+	bool		is_taken;
 };
 
 typedef struct FileVisit
@@ -81,18 +94,23 @@ read_records(void *arg)
 }
 
 static void
-add_file(KeySample *sample, const TextSurvey *survey, const MatchedFile *source, uint32 bit)
+add_file(KeySample *sample, const TextSurvey *survey, const MatchedFile *source)
 {
+	uint32		bit = UINT32_C(1) << Min(sample->file_count, LAST_BIT);
 	FileVisit	visit = {sample, survey, source};
 	LakeArena  *scratch = lake_arena_create(NULL, "lake sample");
 	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) scratch);
 	LakeErrorContext error_context;
 
+	/* An error can have left counts behind. */
+	for (size_t i = 0; i < sample->keys.count; i++)
+		sample->keys.items[i]->count = 0;
 	lake_context_push(&error_context, "sampling file", source->location);
 	(void) lake_try_data(read_records, &visit);
 	lake_context_pop(&error_context);
 	MemoryContextSwitchTo(caller);
 	lake_arena_destroy(scratch);
+	sample->file_count++;
 	for (size_t i = 0; i < sample->keys.count; i++)
 	{
 		SampledKey *key = sample->keys.items[i];
@@ -100,37 +118,39 @@ add_file(KeySample *sample, const TextSurvey *survey, const MatchedFile *source,
 		if (key->count > 0)
 			key->files |= bit;
 		key->is_usual |= 2 * key->count > visit.records;
-		key->count = 0;
 	}
 }
 
 KeySample *
-key_sample_take(LakeArena *arena, const TextSurvey *survey)
+key_sample_create(LakeArena *arena)
 {
-	LakeArena  *own = lake_arena_create(NULL, "lake key sample");
-	KeySample  *sample = lake_alloc(own, sizeof *sample);
-	FileList	files = survey->files;
-	int			count = Min(files.count, SAMPLED_FILES);
+	KeySample  *sample = lake_alloc(arena, sizeof *sample);
 
-	lake_array_init(&sample->keys, own);
-	bytes_map_init(&sample->by_name, own);
-	for (int64 i = 0; count > 1 && i < count; i++)
-		add_file(sample, survey, &files.files[i * (files.count - 1) / (count - 1)], 1 << i);
-	lake_arena_adopt(arena, own);
+	lake_array_init(&sample->keys, arena);
+	bytes_map_init(&sample->by_name, arena);
+	bytes_map_init(&sample->suppliers, arena);
 	return sample;
 }
 
-/* ---- comparing a file with it ---- */
-
-bool
-key_sample_is_needed(const TextRows *rows)
+void
+key_sample_note_file(KeySample *sample, const TextRows *rows, const char *location)
 {
+	LakeArena  *arena = sample->keys.arena;
+	Supplier   *supplier = NULL;
+
 	for (int i = 0; i < rows->count; i++)
 	{
-		if (text_rows_file_lacks(rows, i))
-			return json_fields_usual_unused_keys(rows->json) != NIL;
+		if (json_fields_file_lacks(rows->json, i) ||
+			bytes_map_find(&sample->suppliers, text_as_bytes(rows->keys[i])) != NULL)
+			continue;
+		if (supplier == NULL)
+		{
+			supplier = lake_alloc(arena, sizeof *supplier);
+			supplier->location = lake_strdup(arena, location);
+		}
+		bytes_map_add(&sample->suppliers, text_as_bytes(lake_strdup(arena, rows->keys[i])),
+					  supplier);
 	}
-	return false;
 }
 
 /* Returns what is known about the keys that a column would take. */
@@ -150,6 +170,61 @@ find_column(const KeySample *sample, const char *column)
 		found.is_usual |= key->is_usual;
 	}
 	return found;
+}
+
+/* Returns a file to add for a column that neither the finished file nor the sample has, or NULL. */
+static Supplier *
+find_supplier(const KeySample *sample, const TextRows *rows)
+{
+	for (int i = 0; i < rows->count; i++)
+	{
+		Supplier   *supplier = bytes_map_find(&sample->suppliers, text_as_bytes(rows->keys[i]));
+
+		if (supplier != NULL && !supplier->is_sampled && text_rows_file_lacks(rows, i) &&
+			find_column(sample, rows->keys[i]).files == 0)
+			return supplier;
+	}
+	return NULL;
+}
+
+bool
+key_sample_is_incomplete(const KeySample *sample, const TextRows *rows)
+{
+	return !sample->is_taken || find_supplier(sample, rows) != NULL;
+}
+
+void
+key_sample_complete(KeySample *sample, const TextRows *rows, const TextSurvey *survey)
+{
+	FileList	files = survey->files;
+	int			count = Min(files.count, SAMPLED_FILES);
+	Supplier   *supplier;
+
+	for (int64 i = 0; !sample->is_taken && count > 1 && i < count; i++)
+		add_file(sample, survey, &files.files[i * (files.count - 1) / (count - 1)]);
+	sample->is_taken = true;
+	while ((supplier = find_supplier(sample, rows)) != NULL)
+	{
+		for (int i = 0; count > 1 && i < files.count; i++)
+		{
+			if (strcmp(files.files[i].location, supplier->location) == 0)
+				add_file(sample, survey, &files.files[i]);
+		}
+		supplier->is_sampled = true;
+	}
+}
+
+/* ---- comparing a file with it ---- */
+
+bool
+key_sample_is_needed(const TextRows *rows)
+{
+	for (int i = 0; i < rows->count; i++)
+	{
+		if (text_rows_file_lacks(rows, i))
+			return json_fields_usual_unused_keys(rows->json) != NIL;
+	}
+	return false;
 }
 
 void

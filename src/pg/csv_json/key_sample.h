@@ -2,7 +2,8 @@
  * Recognizing a JSON key that some files have renamed.
  *
  * Any key can be rare, so a file without one proves nothing.  Such a file is compared with a sample
- * of the others, which is taken only then.
+ * of the others, which is taken only then.  If the sample lacks a column that an earlier file had,
+ * that file is added.
  */
 #ifndef LAKE_KEY_SAMPLE_H
 #define LAKE_KEY_SAMPLE_H
@@ -12,11 +13,20 @@
 
 typedef struct KeySample KeySample;
 
+/* Returns an empty sample in arena. */
+extern KeySample *key_sample_create(LakeArena *arena);
+
+/* Notes which columns a finished JSON file has.  location is in UTF-8. */
+extern void key_sample_note_file(KeySample *sample, const TextRows *rows, const char *location);
+
 /* Does the finished file lack a requested column, while its records have keys without one? */
 extern bool key_sample_is_needed(const TextRows *rows);
 
-/* Reads the first records of a few files.  The result is in arena.  Bad data ends a file. */
-extern KeySample *key_sample_take(LakeArena *arena, const TextSurvey *survey);
+/* Must more files be read before the finished one can be compared? */
+extern bool key_sample_is_incomplete(const KeySample *sample, const TextRows *rows);
+
+/* Reads the first records of those files.  Bad data ends a file. */
+extern void key_sample_complete(KeySample *sample, const TextRows *rows, const TextSurvey *survey);
 
 /*
  * Raises 42703 if such a column is in most records of a sampled file, such a key is in most records

@@ -26,6 +26,7 @@ typedef struct RowColumn
 	bool		is_spelled;		/* does kind apply? */
 	SpelledKind kind;
 	bool		is_integer;
+	bool		is_time;		/* could text_spelling_check_unit() object? */
 	bool		has_directory;
 	bool		had_directory;	/* in any file so far */
 	char	   *fallback;		/* the directory's value, or NULL */
@@ -58,7 +59,8 @@ text_rows_request(TextRows *rows, int index, Oid type, bool is_inferred)
 
 	column->type = getBaseType(type);
 	column->is_inferred = is_inferred;
-	column->is_empty_null = category == TYPCATEGORY_NUMERIC || category == TYPCATEGORY_DATETIME ||
+	column->is_time = category == TYPCATEGORY_DATETIME || category == TYPCATEGORY_TIMESPAN;
+	column->is_empty_null = category == TYPCATEGORY_NUMERIC || column->is_time ||
 		category == TYPCATEGORY_BOOLEAN || column->type == UUIDOID;
 	column->is_spelled = text_spelling_kind(column->type, &column->kind);
 	column->is_integer = column->type == INT2OID || column->type == INT4OID ||
@@ -379,6 +381,8 @@ text_rows_input(TextRows *rows, int index)
 	if (text != NULL && text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
 		text[strspn(text, " ")] == '\0')
 		return NULL;
+	if (column->is_time && text != NULL)
+		text_spelling_check_unit(column->type, text);
 	if (!is_spelled(rows, index) || (column->type != CASHOID && is_plain(rows, column, text)))
 		return text;
 	plain = text_spelling_apply(&rows->spelling, column->kind, column->is_integer, text);

@@ -287,18 +287,22 @@ check_keys(const TextScan *scan)
 	TextTable  *table = unconstify(TextTable *, scan->table);
 	const Dataset *dataset = &table->dataset;
 
+	if (!table->is_json)
+		return;
 	text_rows_check_any_key(scan->text);
+	if (table->key_sample == NULL)
+		table->key_sample = key_sample_create(dataset->table.arena);
+	key_sample_note_file(table->key_sample, scan->text, scan->merger->source.location);
 	if (!key_sample_is_needed(scan->text))
 		return;
-	if (table->key_sample == NULL)
+	if (key_sample_is_incomplete(table->key_sample, scan->text))
 	{
 		FileList	files = {dataset->task_count, palloc_array(MatchedFile, dataset->task_count)};
 
 		for (int i = 0; i < files.count; i++)
 			files.files[i] = (MatchedFile) {dataset->tasks[i].path, dataset->tasks[i].size};
-		table->key_sample = key_sample_take(dataset->table.arena,
-											&(TextSurvey) {scan->store, files, true,
-														   table->options});
+		key_sample_complete(table->key_sample, scan->text,
+							&(TextSurvey) {scan->store, files, true, table->options});
 	}
 	key_sample_check(table->key_sample, scan->text, scan->merger->source.location);
 }

@@ -12,6 +12,9 @@
 
 #define MAX_SHOWN_BYTES 100
 
+/* as in 20240304 */
+#define MAX_DATE_DIGITS 8
+
 static const struct
 {
 	unsigned	reading;
@@ -184,4 +187,60 @@ text_spelling_apply(TextSpelling *spelling, SpelledKind kind, bool is_integer, c
 		 (value.readings & spelling->known.readings & READING_POINT) == 0))
 		text_spelling_report_contrary(kind, text);
 	return pstrdup(is_integer && spelling_make_whole(value.plain, whole) ? whole : value.plain);
+}
+
+/* ---- units of time ---- */
+
+static bool
+has_comma_in_number(const char *text)
+{
+	for (const char *at = text; *at != '\0' && at[1] != '\0'; at++)
+	{
+		if (spelling_is_digit(at[0]) && at[1] == ',' && spelling_is_digit(at[2]))
+			return true;
+	}
+	return false;
+}
+
+static void
+check_interval(const char *text)
+{
+	char	   *end;
+
+	/* Zero is the same in all units, and is how the SQL standard writes an empty interval. */
+	if (strtod(text, &end) != 0 && spelling_is_digit(end[-1]) && end[strspn(end, " ")] == '\0')
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_DATETIME_FORMAT),
+				errmsg("interval \"%.*s\" has no unit", shown_length(text), text),
+				errhint("Declare the column as numeric, and multiply it by its unit, such as interval '1 millisecond'."));
+	if (has_comma_in_number(text))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_DATETIME_FORMAT),
+				errmsg("interval \"%.*s\" has a comma in a number", shown_length(text), text),
+				errhint("Declare the column as text, and convert it with replace() and a cast."));
+}
+
+static void
+check_date(const char *text)
+{
+	int			digits = 0;
+
+	while (*text == ' ')
+		text++;
+	while (digits <= MAX_DATE_DIGITS && spelling_is_digit(text[digits]))
+		digits++;
+	if (digits > MAX_DATE_DIGITS)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_DATETIME_FORMAT),
+				errmsg("number \"%.*s\" is not a date", shown_length(text), text),
+				errhint("Declare the column as numeric, and convert it with to_timestamp(), which counts seconds since 1970."));
+}
+
+void
+text_spelling_check_unit(Oid type, const char *text)
+{
+	if (type == INTERVALOID)
+		check_interval(text);
+	else if (type == DATEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID)
+		check_date(text);
 }

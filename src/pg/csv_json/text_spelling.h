@@ -76,6 +76,13 @@ extern char *text_spelling_apply(TextSpelling *spelling, SpelledKind kind, bool 
 [[noreturn]] extern void text_spelling_report_ambiguous(SpelledKind kind, const char *text);
 [[noreturn]] extern void text_spelling_report_contrary(SpelledKind kind, const char *text);
 
+/*
+ * Raises 22007 for a count of unknown units that the input function of a type, which is not a
+ * domain, could misread.  That of interval takes 90000 for seconds, and 1,5 for two numbers.  That
+ * of date takes 1709510101 for a day in the year 170951.
+ */
+extern void text_spelling_check_unit(Oid type, const char *text);
+
 /* Calls spelling_read() for text in the database encoding. */
 extern void text_spelling_read(const Spelling *spelling, SpelledKind kind, const char *text,
 							   SpelledValue *value);
