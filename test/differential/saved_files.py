@@ -8,9 +8,9 @@ import decimal
 import json
 
 SCRIPT_FILES = 12
-COLUMNS = {"id": "int", "item": "text", "price": "numeric(12, 3)", "sold": "date"}
+COLUMNS = {"id": "int", "item": "text", "price": "numeric(12, 3)", "sold": "date", "took": "interval"}
 ITEMS = ["rug", "größe", "a, b", 'a 5" pipe', "x;y", "two\nlines", "1,5"]
-DECISIVE_ROW = (1, "last", decimal.Decimal("-1.05"), datetime.date(2024, 12, 25))
+DECISIVE_ROW = (1, "last", decimal.Decimal("-1.05"), datetime.date(2024, 12, 25), None)
 
 # the decimal mark, and the separator of thousands
 NUMBER_STYLES = [(".", ""), (".", ","), (".", "'"), (",", ""), (",", "."), (",", " "), (",", "\u00a0")]
@@ -24,11 +24,14 @@ ENCODINGS = [("UTF8", "utf-8"), ("UTF8", "utf-8-sig"), ("UTF16", "utf-16"), ("UT
 def random_row(random):
     price = decimal.Decimal(random.randint(-99999, 9999999)).scaleb(-random.randint(0, 3))
     sold = datetime.date(random.randint(2001, 2030), random.randint(1, 12), random.randint(1, 28))
+    took = datetime.timedelta(days=random.randint(0, 2), milliseconds=random.randrange(86_400_000))
     return (random.choice([3, 1200, 12500, 1234567]), random.choice(ITEMS),
-            *(random.choice([value] * 5 + [None]) for value in (price, sold)))
+            *(random.choice([value] * 5 + [None]) for value in (price, sold, took)))
 
 
-def spell(value, number_style, date_pattern):
+def spell(random, value, number_style, date_pattern):
+    if isinstance(value, datetime.timedelta):
+        return random.choice([str(value), f"P{value.days}DT{value.seconds}.{value.microseconds:06}S"])
     if isinstance(value, datetime.date):
         return value.strftime(date_pattern)
     if isinstance(value, int | decimal.Decimal):
@@ -56,7 +59,7 @@ def load(random):
     rows = [random_row(random) for _ in range(random.randint(1, 30))] + [DECISIVE_ROW]
     number_style, (order, date_pattern) = random.choice(NUMBER_STYLES), random.choice(DATE_STYLES)
     encoding, codec = random.choice(ENCODINGS)
-    spelled = [[spell(value, number_style, date_pattern) for value in row] for row in rows]
+    spelled = [[spell(random, value, number_style, date_pattern) for value in row] for row in rows]
     options = {"format": random.choice(["csv", "csv", "json"]), "encoding": encoding}
     if options["format"] == "csv":
         text = csv_text(random, spelled, random.choice(",;\t|"))
