@@ -94,6 +94,16 @@ def check_storage(db):
     check_equal("mirror", lake_types(db, "early_lake"), ["int", "string", "geometry"])
 
 
+def check_text_exports(db):
+    db.run("""CREATE TYPE place AS (name text, g geometry);
+        CREATE TABLE drawn AS SELECT id, g, ARRAY[g, g] AS list, ('a', g)::place AS place FROM wanted;
+        INSERT INTO drawn (id, g) VALUES (0, ST_Point(1 / 3e5::float8, 0.1::float8 + 0.2))""")
+    for extension in "json", "csv":
+        url = f"file://{db.directory}/drawn.{extension}"
+        db.run(f"COPY drawn TO '{url}'; CREATE TABLE from_{extension} (LIKE drawn); COPY from_{extension} FROM '{url}'")
+    db.same("an export", "drawn", "from_json", "from_csv")
+
+
 def check_geoparquet(db):
     def write(name, value=POINT, **column):
         geo = {"version": "1.1.0", "primary_column": "g", "columns": {"g": {"encoding": "WKB", **column}}}
@@ -128,6 +138,7 @@ def check_all(db):
     db.run("CREATE EXTENSION postgis")
     check_values(db)
     check_storage(db)
+    check_text_exports(db)
     check_geoparquet(db)
     db.check_key("point_key", "geometry(Point, 4326)", "ST_SetSRID(ST_Point(id, 5), 4326)", {"format_version": 3})
     retypes = ["geometry(Geometry, 4326)", "geography(Point)",

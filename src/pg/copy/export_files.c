@@ -23,6 +23,7 @@ struct ExportFiles
 	MemoryContext row_context;
 	ExportPartitions *partitions;	/* NULL without PARTITION_BY */
 	CsvExport  *csv;			/* NULL for other formats */
+	JsonExport *json;			/* likewise */
 	Export	   *parquet;		/* likewise; belongs to the current file */
 	const char *directory;		/* of the current file; NULL before the first */
 	int			file_number;	/* within that directory */
@@ -117,7 +118,7 @@ write_row(ExportFiles *files, const char *directory, TupleTableSlot *slot)
 	else if (files->csv != NULL)
 		write_line(files, export_csv_line(files->csv, slot));
 	else
-		write_line(files, export_json_line(files->desc, slot));
+		write_line(files, export_json_line(files->json, slot));
 	files->is_full = is_full(files, slot);
 	report_progress(files);
 	MemoryContextSwitchTo(caller);
@@ -141,6 +142,8 @@ export_files_begin(CopyOutput *output, TupleDesc desc)
 				errmsg("export must have a column that is not in PARTITION_BY"));
 	if (target->format == COPY_FILE_CSV)
 		files->csv = export_csv_create(files->desc, target->options);
+	if (target->format == COPY_FILE_JSON)
+		files->json = export_json_create(files->desc);
 	if (files->partitions == NULL)
 		next_file(files, "");
 	MemoryContextSwitchTo(caller);

@@ -6,12 +6,16 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "commands/copy.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 
 #include "pg/copy/export_text.h"
+#include "pg/datum/adapters/extension_type.h"
+#include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 
 struct CsvExport
@@ -22,10 +26,77 @@ struct CsvExport
 	bool	   *is_quoted;		/* by FORCE_QUOTE */
 };
 
-char *
-export_json_line(TupleDesc desc, TupleTableSlot *slot)
+struct JsonExport
 {
-	HeapTuple	row = heap_form_tuple(desc, slot->tts_values, slot->tts_isnull);
+	TupleDesc	desc;			/* has text for the columns with a function */
+	FmgrInfo  **functions;		/* for each column that is written as a string */
+};
+
+static void
+find_output(Oid type, FmgrInfo *output)
+{
+	Oid			function;
+	bool		is_varlena;
+
+	getTypeOutputInfo(type, &function, &is_varlena);
+	fmgr_info(function, output);
+}
+
+static bool
+has_geometry(Oid type)
+{
+	foreach_oid(part, typemap_contained_types(type))
+	{
+		if (extension_type_of(part) == EXTENSION_GEOMETRY)
+			return true;
+	}
+	return false;
+}
+
+/* Geometries become strings, since PostGIS's cast to json rounds coordinates and drops measures. */
+JsonExport *
+export_json_create(TupleDesc desc)
+{
+	JsonExport *export = palloc(sizeof *export);
+
+	export->desc = CreateTemplateTupleDesc(desc->natts);
+	export->functions = palloc0_array(FmgrInfo *, desc->natts);
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute attribute = TupleDescAttr(desc, i);
+
+		if (has_geometry(attribute->atttypid))
+		{
+			export->functions[i] = palloc(sizeof(FmgrInfo));
+			find_output(attribute->atttypid, export->functions[i]);
+			TupleDescInitEntry(export->desc, i + 1, NameStr(attribute->attname), TEXTOID, -1, 0);
+		}
+		else
+			TupleDescCopyEntry(export->desc, i + 1, desc, i + 1);
+	}
+	TupleDescFinalize(export->desc);
+	BlessTupleDesc(export->desc);
+	return export;
+}
+
+static HeapTuple
+form_row(const JsonExport *export, TupleTableSlot *slot)
+{
+	Datum	   *values = palloc_array(Datum, export->desc->natts);
+
+	for (int i = 0; i < export->desc->natts; i++)
+	{
+		values[i] = slot->tts_values[i];
+		if (export->functions[i] != NULL && !slot->tts_isnull[i])
+			values[i] = CStringGetTextDatum(OutputFunctionCall(export->functions[i], values[i]));
+	}
+	return heap_form_tuple(export->desc, values, slot->tts_isnull);
+}
+
+char *
+export_json_line(const JsonExport *export, TupleTableSlot *slot)
+{
+	HeapTuple	row = form_row(export, slot);
 	text	   *json = DatumGetTextPP(DirectFunctionCall1(row_to_json, HeapTupleGetDatum(row)));
 	int			length = VARSIZE_ANY_EXHDR(json);
 	char	   *line = memcpy(palloc0(length + 2), VARDATA_ANY(json), length);
@@ -54,13 +125,7 @@ export_csv_create(TupleDesc desc, List *options)
 			csv->is_quoted[attnum - 1] = true;
 	}
 	for (int i = 0; i < desc->natts; i++)
-	{
-		Oid			function;
-		bool		is_varlena;
-
-		getTypeOutputInfo(TupleDescAttr(desc, i)->atttypid, &function, &is_varlena);
-		fmgr_info(function, &csv->functions[i]);
-	}
+		find_output(TupleDescAttr(desc, i)->atttypid, &csv->functions[i]);
 	return csv;
 }
 

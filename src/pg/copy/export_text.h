@@ -9,9 +9,13 @@
 #include "executor/tuptable.h"
 
 typedef struct CsvExport CsvExport;
+typedef struct JsonExport JsonExport;
 
-/* The slot must be deformed, and desc blessed. */
-extern char *export_json_line(TupleDesc desc, TupleTableSlot *slot);
+/* Prepares to write an object for each row, in the current memory context. */
+extern JsonExport *export_json_create(TupleDesc desc);
+
+/* The slot must be deformed. */
+extern char *export_json_line(const JsonExport *export, TupleTableSlot *slot);
 
 /* Validates COPY's options, which must include FORMAT csv.  Borrows desc. */
 extern CsvExport *export_csv_create(TupleDesc desc, List *options);
