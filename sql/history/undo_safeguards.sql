@@ -98,3 +98,42 @@ MERGE INTO parent USING (VALUES (13)) v(n) ON id = n WHEN MATCHED THEN UPDATE SE
 WITH gone AS (DELETE FROM parent WHERE id = 13 RETURNING id) INSERT INTO parent SELECT id, 2 FROM gone;
 SELECT FROM lake.revert_snapshot('ice2', head('ice2'), cascade => true);
 SELECT * FROM parent WHERE id = 13;
+
+-- Undoing the commit of lake.archive_partition() would lose the partition's rows.
+CREATE SCHEMA undo_archived;
+CREATE TABLE undo_archived.parent (id int) PARTITION BY RANGE (id);
+CREATE TABLE undo_archived.old PARTITION OF undo_archived.parent FOR VALUES FROM (0) TO (10);
+INSERT INTO undo_archived.parent VALUES (1), (2);
+BEGIN;
+SELECT lake.archive_partition('undo_archived.old', 'undo_safeguards');
+SELECT clock_timestamp() AS during, pg_sleep(0.002) \gset
+COMMIT;
+SELECT try_revert('undo_archived.old');
+\set VERBOSITY sqlstate
+SELECT lake.set_current_snapshot('undo_archived.old', as_of => :'during');
+SELECT lake.rollback_schema('undo_archived', :'during');
+SELECT lake.revert_schema('undo_archived', :'during');
+SET lakefdw.as_of = :'during';
+SELECT count(*) FROM undo_archived.parent;
+RESET lakefdw.as_of;
+SELECT count(*) FROM undo_archived.parent;
+\set VERBOSITY default
+
+-- A table that is built and swapped in by one transaction has never been empty.
+CREATE SCHEMA undo_rebuilt;
+SET lakefdw.default_server = 'undo_safeguards';
+SET client_min_messages = error;
+CREATE TABLE undo_rebuilt.model USING iceberg AS SELECT 'old' AS version;
+BEGIN;
+CREATE TABLE undo_rebuilt.build USING iceberg AS SELECT 'new' AS version;
+SELECT clock_timestamp() AS during, pg_sleep(0.002) \gset
+DROP TABLE undo_rebuilt.model;
+ALTER TABLE undo_rebuilt.build RENAME TO model;
+COMMIT;
+SELECT try(format('SELECT lake.rollback_schema(''undo_rebuilt'', %L)', :'during'));
+TABLE undo_rebuilt.model;
+ALTER TABLE undo_rebuilt.model RENAME TO discarded;
+SELECT lake.undrop_table('undo_rebuilt.model');
+SELECT FROM lake.rollback_schema('undo_rebuilt', :'during');
+TABLE undo_rebuilt.model;
+DROP SCHEMA undo_archived, undo_rebuilt CASCADE;

@@ -38,8 +38,15 @@ oldest_version_time(LakeArena *arena, const LakeTable *table)
 void
 empty_period_record(LakeArena *arena, const LakeTable *base, LakeJson *snapshot)
 {
-	if (is_unwritten(base) && json_find(snapshot, "parent-snapshot-id") == NULL)
-		json_add_string(json_get(snapshot, "summary"), SUMMARY_EMPTY_SINCE,
+	LakeJson   *summary;
+
+	if (!is_unwritten(base) || json_find(snapshot, "parent-snapshot-id") != NULL)
+		return;
+	summary = json_get(snapshot, "summary");
+
+	/* The writer sets the largest value if the table has never been visible without rows. */
+	if (json_find(summary, SUMMARY_EMPTY_SINCE) == NULL)
+		json_add_string(summary, SUMMARY_EMPTY_SINCE,
 						lake_printf(arena, "%lld", (long long) oldest_version_time(arena, base)));
 }
 

@@ -28,6 +28,7 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
+#include "utils/rel.h"
 
 #include "data/conflict/recorded_reads.h"
 #include "io/store.h"
@@ -43,6 +44,7 @@
 #include "pg/relation/constraint_digest.h"
 #include "pg/relation/pin.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -81,7 +83,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 }
 
 /* The room in a summary, besides the intent's entries and two for each range of commits */
-#define MAX_SUMMARY_ENTRIES 21
+#define MAX_SUMMARY_ENTRIES 22
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
@@ -103,6 +105,25 @@ add_ranges(KeyValue *pairs, int *count, const char *first_key, const char *last_
 		add_entry(pairs, count, summary_numbered_key(lake_current_arena(), last_key, i + 1),
 				  psprintf("%lld", (long long) ranges.items[i].last_id));
 	}
+}
+
+/*
+ * Does a log have the first rows of main, in a table that this transaction has created?  Then no
+ * other session has seen the table empty, and a time before the commit must not select that state.
+ */
+static bool
+is_created_with_rows(const PendingTable *table)
+{
+	Relation	rel;
+	bool		is_new;
+
+	if (table->relation->table->current_snapshot != NULL || table->wap_id != NULL ||
+		strcmp(table->branch, "main") != 0 || !relation_exists(table->relation->relid))
+		return false;
+	rel = RelationIdGetRelation(table->relation->relid);
+	is_new = rel->rd_createSubid != InvalidSubTransactionId;
+	RelationClose(rel);
+	return is_new;
 }
 
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
@@ -139,6 +160,8 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
 	add_entry(pairs, count, SUMMARY_MOVED_FROM_HEAP, table->extent.has_heap_rows ? "true" : NULL);
+	add_entry(pairs, count, SUMMARY_EMPTY_SINCE,
+			  is_created_with_rows(table) ? psprintf(INT64_FORMAT, PG_INT64_MAX) : NULL);
 	add_entry(pairs, count, "replace-partitions",
 			  changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));

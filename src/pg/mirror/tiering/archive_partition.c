@@ -447,7 +447,11 @@ insert_rows(Archive *archive, const char *columns)
 								archive->snapshot);
 	table = pending_find(lake_relation_open(archive->new_relid, &how));
 	if (table != NULL)
+	{
+		/* Undoing this commit would leave the rows in neither table. */
+		table->extent.has_heap_rows = true;
 		pending_end_writer(table);
+	}
 	check_domain_values(archive->new_relid);
 }
 
