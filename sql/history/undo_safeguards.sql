@@ -136,4 +136,32 @@ ALTER TABLE undo_rebuilt.model RENAME TO discarded;
 SELECT lake.undrop_table('undo_rebuilt.model');
 SELECT FROM lake.rollback_schema('undo_rebuilt', :'during');
 TABLE undo_rebuilt.model;
+
+-- If it was built in several, it was empty at that time, but under another name.
+CREATE TABLE undo_rebuilt.build (version text) USING iceberg;
+SELECT pg_sleep(0.002), clock_timestamp() AS during, pg_sleep(0.002) \gset
+INSERT INTO undo_rebuilt.build VALUES ('newer');
+DROP TABLE undo_rebuilt.model;
+ALTER TABLE undo_rebuilt.build RENAME TO model;
+SELECT try(format('SELECT lake.rollback_schema(''undo_rebuilt'', %L)', :'during'));
+ALTER TABLE undo_rebuilt.model SET SCHEMA undo_archived;
+SELECT FROM lake.rollback_schema('undo_rebuilt', :'during');
+TABLE undo_archived.model;
 DROP SCHEMA undo_archived, undo_rebuilt CASCADE;
+
+-- An expired commit may have moved rows, unless the table has no heap partition.
+SELECT FROM lake.create_tag('ice2', 'kept');
+UPDATE parent SET p = 2 WHERE id = 5;
+INSERT INTO parent VALUES (15, 2);
+SELECT pg_sleep(0.002) \gset
+SELECT FROM lake.expire_snapshots('ice2', clock_timestamp(), 1);
+SELECT FROM lake.create_tag('ice2', 'recent');
+INSERT INTO parent VALUES (16, 2);
+SELECT FROM lake.set_current_snapshot('ice2', ref => 'recent');
+SELECT try($$SELECT lake.set_current_snapshot('ice2', ref => 'kept')$$);
+BEGIN;
+ALTER TABLE parent DETACH PARTITION ice2;
+SELECT count(*) FROM lake.set_current_snapshot('ice2', ref => 'kept');
+ROLLBACK;
+ALTER TABLE parent DETACH PARTITION heap;
+SELECT count(*) FROM lake.set_current_snapshot('ice2', ref => 'kept');

@@ -2,9 +2,9 @@
  * The tables that a schema's repair omits, which have been created or dropped since its start.
  *
  * Emptying them would destroy the copies that a user saves before a repair.  But a new table must
- * not be omitted if queries from before that time would now read it: if it is a partition, if it
- * has taken the name of a dropped table, or if it was only empty.  Likewise, a dropped table must
- * not be omitted if such queries would miss its rows, because it was a partition.
+ * not be omitted if queries from before that time would now read it: if it is a partition, or if it
+ * was only empty.  Likewise, a dropped table must not be omitted if such queries would miss its
+ * rows, because it was a partition or another table has taken its name.
  */
 #include "postgres.h"
 
@@ -22,6 +22,7 @@
 #include "pg/config/selector.h"
 #include "pg/history/new_tables.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/cleanup.h"
@@ -162,48 +163,11 @@ is_lost_since(const DroppedTable *dropped, TimestampTz since)
 	return dropped->dropped_at > since && (lake_try(examine_dropped, &old) != NULL || !old.is_new);
 }
 
-/*
- * Returns the recoverable table that had the relation's name and has been dropped since a time, or
- * NULL.  One that is known to have had no rows at that time does not count.
- */
-static const DroppedTable *
-find_predecessor(const LakeRelation *relation, TimestampTz since)
-{
-	const char *schema = get_namespace_name(get_rel_namespace(relation->relid));
-
-	foreach_ptr(const DroppedTable, dropped,
-				dropped_tables_list(schema, get_rel_name(relation->relid)))
-	{
-		if (is_lost_since(dropped, since))
-			return dropped;
-	}
-	return NULL;
-}
-
-/* Refuses to omit a table that has replaced a dropped one. */
-static void
-check_predecessor(const LakeRelation *relation, TimestampTz since)
-{
-	const DroppedTable *dropped = find_predecessor(relation, since);
-
-	if (dropped != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot undo the changes of table \"%s\", which has been dropped and created again",
-					   relation->name),
-				errhint("Rename the new table, and have the owner call lake.undrop_table(%s, '%s'). To keep the new table instead, rename it only for the call.",
-						quote_literal_cstr(quote_qualified_identifier(dropped->schema,
-																	  dropped->name)),
-						timestamptz_to_str(dropped->dropped_at)));
-}
-
 void
 new_table_check_omission(const LakeRelation *relation, TimestampTz since, const char *role)
 {
-	if (!has_commits_by(relation, role))
-		return;
-	check_predecessor(relation, since);
-	if (relation->snapshot == NULL || relation->snapshot->total_records == 0)
+	if (relation->snapshot == NULL || relation->snapshot->total_records == 0 ||
+		!has_commits_by(relation, role))
 		return;
 
 	/* Its rows may have been moved there, as by lake.archive_partition(). */
@@ -246,21 +210,38 @@ selects_drop(const CommitSelection *selection, const DroppedTable *dropped)
 		strcmp(selection->role, name_to_lake(dropped->dropped_by)) == 0;
 }
 
+/* Has a lake table of a schema taken the name of a dropped table? */
+static bool
+is_replaced_in(const DroppedTable *dropped, Oid schema)
+{
+	return strcmp(dropped->schema, get_namespace_name(schema)) == 0 &&
+		is_lake_foreign_table(get_relname_relid(dropped->name, schema));
+}
+
 void
-dropped_partitions_check(Oid schema, const CommitSelection *selection)
+dropped_tables_check_omission(Oid schema, const CommitSelection *selection)
 {
 	foreach_ptr(const DroppedTable, dropped, dropped_tables_list(NULL, NULL))
 	{
 		const char *name = quote_qualified_identifier(dropped->schema, dropped->name);
+		bool		is_replaced = is_replaced_in(dropped, schema);
 
-		if (was_partition_in(dropped, schema) && selects_drop(selection, dropped) &&
-			is_lost_since(dropped, selection->since))
+		if (!(is_replaced || was_partition_in(dropped, schema)) ||
+			!selects_drop(selection, dropped) || !is_lost_since(dropped, selection->since))
+			continue;
+		if (is_replaced)
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("cannot undo the changes of partition \"%s\", which has been dropped since",
+					errmsg("cannot undo the changes of table \"%s\", which has been dropped and created again",
 						   name),
-					errdetail("Table \"%s\" would lack its rows.", get_rel_name(dropped->parent)),
-					errhint("Have the owner call lake.undrop_table(%s, '%s'), and attach the partition. To do without it, drop it again after the call.",
+					errhint("Rename the new table, and have the owner call lake.undrop_table(%s, '%s'). To keep the new table instead, move it to another schema for the call.",
 							quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo the changes of partition \"%s\", which has been dropped since",
+					   name),
+				errdetail("Table \"%s\" would lack its rows.", get_rel_name(dropped->parent)),
+				errhint("Have the owner call lake.undrop_table(%s, '%s'), and attach the partition. To do without it, drop it again after the call.",
+						quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
 	}
 }

@@ -20,9 +20,9 @@ extern void new_table_check_omission(const LakeRelation *relation, TimestampTz s
 									 const char *role);
 
 /*
- * Raises 55000 if a partitioned table of a schema has lost a recoverable partition in the selected
- * period, by a command of the selected role.
+ * Raises 55000 if the selected role has, in the selected period, dropped a recoverable table that
+ * was a partition of one of a schema's tables, or whose name one of them has taken.
  */
-extern void dropped_partitions_check(Oid schema, const CommitSelection *selection);
+extern void dropped_tables_check_omission(Oid schema, const CommitSelection *selection);
 
 #endif							/* LAKE_NEW_TABLES_H */

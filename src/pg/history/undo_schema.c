@@ -521,7 +521,7 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 	progress_begin(undo->name, InvalidOid);
 	progress_phase("locking tables");
 	lock_tables(undo);
-	dropped_partitions_check(undo->schema, &undo->selection);
+	dropped_tables_check_omission(undo->schema, &undo->selection);
 	changed = plan_tables(undo);
 	foreach_ptr(UndoneTable, table, changed)
 		visit_table(undo, table, psprintf("table %d of %d", foreach_current_index(table) + 1,

@@ -10,6 +10,8 @@
  */
 #include "postgres.h"
 
+#include "catalog/partition.h"
+#include "catalog/pg_class.h"
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 
@@ -21,6 +23,7 @@
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -105,16 +108,19 @@ compare_ages(const ListCell *a, const ListCell *b)
 /*
  * Returns the part of the history to search for the commits that a rollback to to_id undoes.  A
  * streaming writer shows in the newest commits.  But in a partition, any commit may have moved
- * rows, so we need all since that snapshot.
+ * rows, so we need all since that snapshot, or since its line left that of main.
  */
 static const HistoryView *
 undone_history(const LakeRelation *relation, int64 to_id)
 {
 	HistoryPeriod period = relation_period(relation, to_id, -1);
 
-	if (get_rel_relispartition(relation->relid))
-		period = (HistoryPeriod) {to_id == -1 ? PG_INT64_MIN : period.since_ms, PG_INT64_MAX};
-	return relation_history(relation, period);
+	if (!get_rel_relispartition(relation->relid))
+		return relation_history(relation, period);
+	if (to_id == -1 || !table_is_ancestor(lake_current_arena(), relation->table, relation->store,
+										  to_id, inspect_current_id(relation->table)))
+		return relation_history(relation, WHOLE_HISTORY);
+	return relation_history(relation, (HistoryPeriod) {period.since_ms, PG_INT64_MAX});
 }
 
 /* Adds what one discarded commit shows.  In a linear history, no commit leaves main's ancestry. */
@@ -144,6 +150,16 @@ number_discarded(LakeArena *arena, const SnapshotIndex *index, int64 head_id, in
 	return ages;
 }
 
+/* Returns the expired parent of the oldest retained ancestor of a snapshot, or -1. */
+static int64
+find_expired_ancestor(LakeArena *arena, const SnapshotIndex *index, int64 id)
+{
+	size_t		count;
+	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, index, id, &count);
+
+	return count > 0 && lineage[count - 1]->has_parent ? lineage[count - 1]->parent_id : -1;
+}
+
 /* Passes the ancestors of main that are not ancestors of to_id to note_commit(), in any order. */
 static void
 survey_commits(DiscardedCommits *commits, const LakeRelation *relation, int64 to_id, bool is_linear)
@@ -152,9 +168,13 @@ survey_commits(DiscardedCommits *commits, const LakeRelation *relation, int64 to
 	LakeArena  *scratch = lake_arena_create(arena, "lake snapshot");
 	const HistoryView *view = undone_history(relation, to_id);
 	const SnapshotIndex *index = view_index(arena, view);
-	size_t	   *ages = number_discarded(arena, index, inspect_current_id(relation->table), to_id);
+	int64		head_id = inspect_current_id(relation->table);
+	size_t	   *ages = number_discarded(arena, index, head_id, to_id);
+	int64		expired_id = find_expired_ancestor(arena, index, head_id);
 	SnapshotIterator *iterator = view_snapshots(arena, view);
 
+	/* Two lines that have met also end at the same snapshot. */
+	commits->has_gap = expired_id != -1 && expired_id != find_expired_ancestor(arena, index, to_id);
 	for (size_t i = 0; i < index->count; i++)
 	{
 		const SnapshotInfo *info;
@@ -193,10 +213,24 @@ discarded_commits_find(const LakeRelation *relation, int64 to_id)
 	return commits;
 }
 
+/* Has the root of a partition's tree any heap partition? */
+static bool
+has_heap_sibling(Oid relid)
+{
+	foreach_oid(member, with_descendants(get_partition_ancestors(relid)))
+	{
+		if (get_rel_relkind(member) == RELKIND_RELATION)
+			return true;
+	}
+	return false;
+}
+
 void
 discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *commits)
 {
-	if (commits->moving_id != -1 && get_rel_relispartition(relation->relid))
+	if (!get_rel_relispartition(relation->relid))
+		return;
+	if (commits->moving_id != -1)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot roll back lake table \"%s\" past rows that were moved from a heap partition",
@@ -204,6 +238,13 @@ discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *co
 				errdetail("Snapshot %lld moved rows here.  They would be in neither partition.",
 						  (long long) commits->moving_id),
 				errhint("Save those rows, detach the partition for the call, and insert them again with their earlier values."));
+	if (commits->has_gap && has_heap_sibling(relation->relid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot roll back lake table \"%s\" past expired commits",
+					   change_table_name(relation)),
+				errdetail("They may have moved rows here from a heap partition, which would be in neither partition."),
+				errhint("Save any such rows, and detach the partition for the call."));
 }
 
 int64

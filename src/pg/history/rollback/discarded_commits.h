@@ -9,6 +9,7 @@
 typedef struct DiscardedCommits
 {
 	int64		moving_id;		/* one that moved rows from a heap, or -1 */
+	bool		has_gap;		/* may some have expired? */
 	List	   *positions;		/* of streaming writers, oldest first */
 } DiscardedCommits;
 
@@ -18,7 +19,7 @@ typedef struct DiscardedCommits
  */
 extern DiscardedCommits discarded_commits_find(const LakeRelation *relation, int64 to_id);
 
-/* Raises 55000 if a partitioned table would lose rows that were moved from a heap partition. */
+/* Raises 55000 if a partitioned table could lose rows that were moved from a heap partition. */
 extern void discarded_commits_check(const LakeRelation *relation, const DiscardedCommits *commits);
 
 /*
