@@ -107,6 +107,22 @@ INSERT INTO picks VALUES (8);
 CALL grow_old('picks');
 SELECT count(*) FROM lake.properties('picks') WHERE key ~ 'expired-picks';
 
+-- The branch's later change of a picked row is no conflict.  A reverted pick is not left out.
+CREATE TABLE hotfix (id int PRIMARY KEY, v int) USING iceberg;
+INSERT INTO hotfix VALUES (1, 0);
+SELECT FROM lake.create_branch('hotfix', 'kept');
+SELECT FROM lake.create_branch('hotfix', 'reverted');
+CALL on_branch('kept', 'INSERT INTO hotfix VALUES (2, 0)');
+CALL on_branch('reverted', 'INSERT INTO hotfix VALUES (3, 0)');
+INSERT INTO hotfix VALUES (4, 0);
+SELECT FROM lake.cherrypick_snapshot('hotfix', ref => 'kept');
+SELECT FROM lake.cherrypick_snapshot('hotfix', ref => 'reverted');
+SELECT FROM lake.revert_snapshot('hotfix', ref => 'main');
+CALL on_branch('kept', 'UPDATE hotfix SET v = 1 WHERE id = 2');
+CALL grow_old('hotfix');
+SELECT try($$SELECT lake.merge_branch('hotfix', 'kept'); SELECT v FROM hotfix WHERE id = 2$$);
+SELECT merged('hotfix', 'reverted'), merged('hotfix', 'reverted', force => true);
+
 -- A merge does not return what main has rolled back, even if that came from the branch.
 CREATE TABLE r (id int) USING iceberg;
 INSERT INTO r VALUES (1);

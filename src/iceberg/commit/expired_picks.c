@@ -6,8 +6,9 @@
  * expiration copies what their summaries say into PROPERTY_EXPIRED_PICKS.
  *
  * That is a list of numbers: the version of the format, ExpiredPicks.since_ms, the newest snapshot
- * that has been examined, and ExpiredPicks.ids.  Other engines expire snapshots without updating
- * it.  So it counts only while that snapshot is a known ancestor of main.
+ * that has been examined, and ExpiredPicks.ids, of which the lasting ones are negated.  Other
+ * engines expire snapshots without updating it.  So it counts only while that snapshot is a known
+ * ancestor of main.
  */
 #include <string.h>
 
@@ -62,6 +63,7 @@ expired_picks_read(const LakeTable *table, const PickHistory *history)
 
 	lake_assert(history->count > 0);
 	buffer_init(&picks.ids, history->arena);
+	buffer_init(&picks.lasting_ids, history->arena);
 	if (history->starts_empty)
 		return picks;
 
@@ -72,8 +74,17 @@ expired_picks_read(const LakeTable *table, const PickHistory *history)
 		return picks;
 	if (record[RECORD_SINCE] < picks.since_ms)
 		picks.since_ms = record[RECORD_SINCE];
-	buffer_append(&picks.ids, &record[RECORD_IDS], (count - RECORD_IDS) * sizeof *record);
+	for (size_t i = RECORD_IDS; i < count; i++)
+	{
+		bool		is_lasting = record[i] < 0 && record[i] != INT64_MIN;
+		int64_t		id = is_lasting ? -record[i] : record[i];
+
+		buffer_append(&picks.ids, &id, sizeof id);
+		if (is_lasting)
+			buffer_append(&picks.lasting_ids, &id, sizeof id);
+	}
 	snapshot_ids_sort(&picks.ids);
+	snapshot_ids_sort(&picks.lasting_ids);
 	return picks;
 }
 
@@ -125,11 +136,30 @@ find_cut(const LakeCommit *commit, const SnapshotIndex *index, const LakeBuffer 
 	return -1;
 }
 
+/*
+ * Has a commit been picked by one of the expiring snapshots or their ancestors, and has main not
+ * reverted that pick?  The revert can be later than the snapshots that expire.
+ */
+static bool
+is_lasting_pick(const PickHistory *expiring, const ExpiredPicks *earlier, const PickHistory *whole,
+				int64_t id)
+{
+	const AppliedChange *change = applied_changes_find(&expiring->applied, id);
+	size_t		position;
+
+	if (change == NULL)
+		return snapshot_ids_contain(&earlier->lasting_ids, id);
+	position = pick_history_position(whole, change->applied_by->id);
+	return pick_history_find_revert(whole, position, position) == NULL;
+}
+
 /* Returns the record for a snapshot and its ancestors.  unmerged is from list_unmerged(). */
 static const char *
 make_record(LakeArena *arena, const LakeTable *table, int64_t cut_id, const LakeBuffer *unmerged)
 {
 	PickHistory history = pick_history_read(arena, table, NULL, RECENT_HISTORY, cut_id);
+	PickHistory whole = pick_history_read(arena, table, NULL, RECENT_HISTORY,
+										  table->current_snapshot->id);
 	ExpiredPicks earlier = expired_picks_read(table, &history);
 	const int64_t *ids = (const void *) unmerged->data;
 	const char *record = lake_printf(arena, "%d %lld %lld", RECORD_VERSION,
@@ -141,6 +171,7 @@ make_record(LakeArena *arena, const LakeTable *table, int64_t cut_id, const Lake
 	for (size_t i = 0; i < unmerged->len / sizeof *ids; i++)
 	{
 		const char *word;
+		bool		is_lasting;
 
 		/* Several branches can have the same commit. */
 		if (i > 0 && ids[i] == ids[i - 1])
@@ -148,7 +179,8 @@ make_record(LakeArena *arena, const LakeTable *table, int64_t cut_id, const Lake
 		if (!snapshot_ids_contain(&earlier.ids, ids[i]) &&
 			!pick_history_has_applied(&history, snapshot_index_find(history.index, ids[i])))
 			continue;
-		word = lake_printf(arena, " %lld", (long long) ids[i]);
+		is_lasting = ids[i] > 0 && is_lasting_pick(&history, &earlier, &whole, ids[i]);
+		word = lake_printf(arena, " %s%lld", is_lasting ? "-" : "", (long long) ids[i]);
 		buffer_append(&text, word, strlen(word));
 	}
 	return lake_strndup(arena, (const char *) text.data, text.len);

@@ -11,6 +11,7 @@ typedef struct ExpiredPicks
 {
 	int64_t		since_ms;		/* picks of older commits may be missing */
 	LakeBuffer	ids;			/* of the picked commits, sorted */
+	LakeBuffer	lasting_ids;	/* those whose pick has not been reverted */
 } ExpiredPicks;
 
 /* Returns those for the target of a history, in its arena.  The target must have a snapshot. */

@@ -158,13 +158,13 @@ select_range(PickPlanner *planner)
 
 /* Has the target cherry-picked or merged a commit, and not reverted that? */
 static bool
-is_in_effect(const PickHistory *history, const SnapshotInfo *info)
+is_in_effect(const PickHistory *history, const ExpiredPicks *expired, const SnapshotInfo *info)
 {
 	const AppliedChange *change = applied_changes_find(&history->applied, info->id);
 	size_t		position;
 
 	if (change == NULL)
-		return false;
+		return snapshot_ids_contain(&expired->lasting_ids, info->id);
 
 	/* applied_by is one of history->target, so it has a valid position. */
 	position = pick_history_position(history, change->applied_by->id);
@@ -172,13 +172,22 @@ is_in_effect(const PickHistory *history, const SnapshotInfo *info)
 }
 
 /*
- * Can a merge leave out a commit?  Besides those in effect, it can if the commit has only filled
- * the newer columns of a branch that began at earlier rows.  The target has its own values.
+ * Leaves out the oldest of the selected commits while they are in effect, or have only filled the
+ * newer columns of a branch that began at earlier rows.  The target has its own values for those.
  */
-static bool
-is_superfluous(const PickHistory *history, const SnapshotInfo *info)
+static void
+skip_superfluous(PickPlanner *planner)
 {
-	return is_in_effect(history, info) || snapshot_summary_value(info, SUMMARY_REFILLED) != NULL;
+	ExpiredPicks expired = expired_picks_read(planner->table, &planner->history);
+
+	for (; planner->count > 0; planner->count--)
+	{
+		const SnapshotInfo *info = planner->source[planner->count - 1];
+
+		if (!is_in_effect(&planner->history, &expired, info) &&
+			snapshot_summary_value(info, SUMMARY_REFILLED) == NULL)
+			break;
+	}
 }
 
 /*
@@ -314,9 +323,8 @@ select_unmerged(PickPlanner *planner)
 			"To return them, use lake.set_current_snapshot() or lake.cherrypick_snapshot(). "
 			"To discard them from the branch too, pass force => true.";
 	}
-	while (planner->behind > 0 && planner->count > 0 &&
-		   is_superfluous(&planner->history, planner->source[planner->count - 1]))
-		planner->count--;
+	if (planner->behind > 0)
+		skip_superfluous(planner);
 }
 
 /*

@@ -44,7 +44,10 @@ empty_period_record(LakeArena *arena, const LakeTable *base, LakeJson *snapshot)
 		return;
 	summary = json_get(snapshot, "summary");
 
-	/* The writer sets the largest value if the table has never been visible without rows. */
+	/*
+	 * The writer sets the largest value if the table has never been visible
+	 * without rows.
+	 */
 	if (json_find(summary, SUMMARY_EMPTY_SINCE) == NULL)
 		json_add_string(summary, SUMMARY_EMPTY_SINCE,
 						lake_printf(arena, "%lld", (long long) oldest_version_time(arena, base)));
