@@ -54,19 +54,20 @@ foreach my $statement (
 	'DROP FOREIGN TABLE managed', 'ALTER TABLE managed RENAME TO other', 'TABLE mirrored_lake',
 	'CALL lake.refresh_mirrors()',
 	'SELECT count(*) FROM tiered', 'DELETE FROM tiered WHERE id = 1',
-	q{INSERT INTO tiered VALUES (1, '2000-01-01')}, 'SELECT lake.lakefdw_dump_state()')
+	q{INSERT INTO tiered VALUES (1, '2000-01-01')}, q{INSERT INTO tiered VALUES (1, '2999-01-01')},
+	'SELECT lake.lakefdw_dump_state()')
 {
 	like(messages($statement), $hint, "before the update: $statement");
 }
 like(messages('DROP TABLE mirrored'), qr/too old for its library/, '... and a drop that would lose queued changes');
 is(messages(q{ALTER TABLE mirrored ADD extra int; INSERT INTO mirrored VALUES (3, 'new'); UPDATE mirrored SET note = 'new' WHERE id = 1;
-	DELETE FROM mirrored WHERE id = 2; TRUNCATE emptied; INSERT INTO tiered VALUES (3, '2999-01-01')}),
-	'', 'sources stay writable');
+	DELETE FROM mirrored WHERE id = 2; TRUNCATE emptied}),
+	'', 'other sources stay writable');
 
 label_objects($current =~ s/\d+$/99/r);
 is(sql(q{CALL lake.refresh_mirrors(); SELECT * FROM lake.at(NULL::mirrored_lake, ref => 'main') ORDER BY id;
 	SELECT count(*) FROM emptied_lake; SELECT sum(id) FROM tiered; TABLE managed}),
-	"1|new|\n3|new|\n0\n6\n1", 'another patch number needs no update, and no change is lost');
+	"1|new|\n3|new|\n0\n3\n1", 'another patch number needs no update, and no change is lost');
 
 # ---- what the update from 0.9.0 keeps and reports ----
 

@@ -14,8 +14,7 @@ system_or_bail('tar', '-xzf', "$tests/demo.tar.gz", '-C', $lake);
 my ($status, $output, $errors) = $node->psql('postgres', slurp_file("$tests/demo.sql"),
 	extra_params => [ '-v', "lake=$lake", '-v', 'rows=20000', '-P', 'format=aligned', '-P', 'tuples_only=off' ]);
 is($status, 0, 'the demo succeeds');
-like($errors, qr/\A.*NOTICE: .* is unreachable\n.*WARNING:  constraint "orders_pkey".*\z/,
-	'... with only the messages about tiering');
+like($errors, qr/\A.*NOTICE: .* is unreachable\z/, '... with only the message about tiering');
 cmp_ok($output =~ tr/\n//, '<=', 142, 'it leaves room for the lines of demo.sh, within 150');
 is($node->safe_psql('postgres', 'SELECT count(*), (SELECT count(*) < 5000 FROM ONLY orders) FROM orders'),
 	'20001|t', 'old orders are only in the lake');

@@ -82,7 +82,7 @@ sql("CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw O
 	INSERT INTO % VALUES (4, '2999-01-01', 'hot-note'), (5, '2000-02-01', 'hot-note');
 	CREATE MATERIALIZED VIEW %_ids AS SELECT $IDS FROM %"));
 is_transparent('the tables are transparent');
-is(sql("SELECT $IDS, to_regclass('app.parts_2000') FROM ONLY app.plain"), "$HOT|", 'and their cold rows have left');
+all_return("SELECT * FROM lake.tier_counts('%')", '3|2', 'and their cold rows have left');
 
 # ---- a dump has only the hot rows ----
 
@@ -107,9 +107,10 @@ sub check_restored
 	is($errors, '', "$name: the restore has no errors");
 	all_return('TABLE %_ids', $ALL, "$name: a materialized view has the cold rows");
 	is_transparent("$name: transparent before the claim");
-	is(scalar(() = messages(for_all('DELETE FROM % WHERE id = 1')) =~ /55000: cannot change or lock a cold row/g),
-		scalar @TABLES, "$name: a change of a cold row fails");
+	is(scalar(() = messages(for_all('DELETE FROM % WHERE id = 1')) =~ /55000: .* might be a copy/g),
+		scalar @TABLES, "$name: a change of a cold row needs the claim");
 	sql($CLAIM);
+	all_return("BEGIN; DELETE FROM % WHERE id = 1 RETURNING id; ROLLBACK", 1, "$name: ... and then succeeds");
 	return is_transparent("$name: transparent after the claim");
 }
 
@@ -259,7 +260,7 @@ is(sql("PREPARE ids AS SELECT $IDS FROM app.plain; EXECUTE ids;\n" . join '',
 $standby->promote;
 $standby->safe_psql('postgres', 'CREATE DATABASE subscriber');
 $database = 'subscriber';
-sql(create_tables() . 'DROP TABLE app.parts_2000, shop.parts_2000');
+sql(create_tables());
 $node->safe_psql('original', "CREATE PUBLICATION whole FOR TABLE app.plain, app.parts;
 	CREATE PUBLICATION filtered FOR TABLE shop.plain WHERE (id > 0), shop.parts WHERE (id > 0)
 		WITH (publish_via_partition_root);

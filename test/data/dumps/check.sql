@@ -102,7 +102,11 @@ CALL pg_temp.same('TABLE readings', 'SELECT * FROM twin.readings WHERE at > now(
 SELECT to_regclass('visits') IS NOT NULL AS has_transparency \gset
 \if :has_transparency
 CALL pg_temp.same('SELECT id FROM visits', 'VALUES (1), (2)');
-CALL pg_temp.fails('DELETE FROM visits WHERE id = 1', 'cold');
+CALL pg_temp.fails($$INSERT INTO visits VALUES (1, '2000-01-01')$$, 'duplicate key');
+BEGIN;
+DELETE FROM visits WHERE id = 1;
+CALL pg_temp.same('SELECT id FROM visits', 'VALUES (2)');
+ROLLBACK;
 \endif
 
 -- Cleanup must spare the files of clones.
