@@ -177,6 +177,15 @@ UPDATE long SET body = body || 'y' WHERE id = 2;
 INSERT INTO long VALUES (3) ON CONFLICT (id) DO UPDATE SET body = 'short';
 SELECT id, length(body) FROM long ORDER BY id;
 
+-- A trigger can delete the cold row that a new one replaces.
+CREATE FUNCTION replace_row() RETURNS trigger LANGUAGE plpgsql
+  AS 'BEGIN DELETE FROM long WHERE id = NEW.id AND id = 4; RETURN NEW; END';
+CREATE TRIGGER replace_row BEFORE INSERT ON long FOR EACH ROW EXECUTE FUNCTION replace_row();
+CALL lake.refresh_mirrors('long');
+INSERT INTO long VALUES (4, ago(200), 'new'), (3, ago(200), 'new');
+INSERT INTO long VALUES (4, ago(200), 'new');
+SELECT id, length(body) FROM long ORDER BY id;
+
 -- The summary has many pages, and gets more rows later.
 CREATE TABLE many (id uuid PRIMARY KEY, at date);
 SELECT FROM lake.mirror('many', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');

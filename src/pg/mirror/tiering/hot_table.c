@@ -15,13 +15,14 @@
 #include "access/xact.h"
 #include "commands/trigger.h"
 #include "executor/execPartition.h"
-#include "storage/bufmgr.h"
 #include "storage/procarray.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #include "pg/mirror/tiering/hot_table.h"
+#include "pg/mirror/tiering/tuple_life.h"
+#include "pg/mirror/tiering/write_statement.h"
 #include "pg/util/compat_heap.h"
 #include "pg/util/system_scan.h"
 
@@ -97,48 +98,6 @@ touch_tuple(const HotTable *table, ItemPointer tid)
 	MemoryContextSwitchTo(caller);
 }
 
-/* Returns the header of the tuple in a slot, and locks its buffer until unlock_tuple(). */
-static HeapTupleHeader
-lock_tuple(TupleTableSlot *slot)
-{
-	Assert(TTS_IS_BUFFERTUPLE(slot));
-	LockBuffer(((BufferHeapTupleTableSlot *) slot)->buffer, BUFFER_LOCK_SHARE);
-	return ((BufferHeapTupleTableSlot *) slot)->base.tuple->t_data;
-}
-
-static void
-unlock_tuple(TupleTableSlot *slot)
-{
-	LockBuffer(((BufferHeapTupleTableSlot *) slot)->buffer, BUFFER_LOCK_UNLOCK);
-}
-
-/* What a tuple's header says of its life */
-typedef struct TupleLife
-{
-	TransactionId inserter;
-	TransactionId deleter;		/* invalid unless it has one, which may abort */
-	bool		is_moved;		/* was it deleted by an eviction? */
-	CommandId	own_deletion;	/* invalid unless we are the deleter */
-} TupleLife;
-
-static TupleLife
-read_life(TupleTableSlot *slot)
-{
-	HeapTupleHeader header = lock_tuple(slot);
-	TupleLife	life = {.inserter = HeapTupleHeaderGetXmin(header), .own_deletion = InvalidCommandId};
-
-	if ((header->t_infomask & HEAP_XMAX_INVALID) == 0 &&
-		!HEAP_XMAX_IS_LOCKED_ONLY(header->t_infomask))
-	{
-		life.deleter = HeapTupleHeaderGetUpdateXid(header);
-		life.is_moved = HeapTupleHeaderIndicatesMovedPartitions(header);
-		if (TransactionIdIsCurrentTransactionId(life.deleter))
-			life.own_deletion = HeapTupleHeaderGetCmax(header);
-	}
-	unlock_tuple(slot);
-	return life;
-}
-
 /*
  * Passes the tuples in some blocks that an earlier command has deleted to a callback, which may
  * reset the current memory context.
@@ -161,7 +120,7 @@ visit_blocks(Relation rel, const TouchedBlocks *blocks, Snapshot snapshot, RowCa
 	context = MemoryContextSwitchTo(caller);
 	while (table_scan_getnextslot_tidrange(scan, ForwardScanDirection, slot))
 	{
-		if (read_life(slot).own_deletion < snapshot->curcid)
+		if (tuple_life_read(slot).own_deletion < snapshot->curcid)
 			callback(slot, arg);
 	}
 	table_endscan(scan);
@@ -392,7 +351,7 @@ hot_table_time(const HotTable *table)
 	return time_of(table, table->leaf->row);
 }
 
-/* The current row's entry in an index */
+/* A row's entry in an index */
 typedef struct IndexEntry
 {
 	Relation	index;
@@ -401,13 +360,13 @@ typedef struct IndexEntry
 } IndexEntry;
 
 static void
-form_entry(HotTable *table, int position, IndexEntry *entry)
+form_entry(HotTable *table, TupleTableSlot *row, int position, IndexEntry *entry)
 {
 	const HotLeaf *leaf = table->leaf;
 
 	entry->index = leaf->info->ri_IndexRelationDescs[position];
-	GetPerTupleExprContext(table->estate)->ecxt_scantuple = leaf->row;
-	FormIndexDatum(leaf->info->ri_IndexRelationInfo[position], leaf->row, table->estate,
+	GetPerTupleExprContext(table->estate)->ecxt_scantuple = row;
+	FormIndexDatum(leaf->info->ri_IndexRelationInfo[position], row, table->estate,
 				   entry->values, entry->nulls);
 }
 
@@ -446,7 +405,7 @@ has_committed(TransactionId xid)
 static RowPlace
 examine_version(const HotTable *table, TupleTableSlot *version, TransactionId *holder)
 {
-	TupleLife	life = read_life(version);
+	TupleLife	life = tuple_life_read(version);
 
 	if (table_tuple_satisfies_snapshot(table->leaf->info->ri_RelationDesc, version, table->snapshot))
 	{
@@ -476,7 +435,7 @@ hot_table_find(HotTable *table, TransactionId *holder)
 	IndexEntry	entry;
 	IndexScanDesc scan;
 
-	form_entry(table, leaf->key_index, &entry);
+	form_entry(table, leaf->row, leaf->key_index, &entry);
 	scan = begin_search(table, &entry, SnapshotAny);
 	while (place != ROW_IS_HOT && index_getnext_slot(scan, ForwardScanDirection, leaf->found))
 	{
@@ -492,6 +451,26 @@ hot_table_find(HotTable *table, TransactionId *holder)
 	return place;
 }
 
+bool
+hot_table_was_recalled(HotTable *table)
+{
+	const HotLeaf *leaf = table->leaf;
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
+	bool		was_recalled = false;
+	IndexEntry	entry;
+	IndexScanDesc scan;
+
+	form_entry(table, leaf->row, leaf->key_index, &entry);
+	scan = begin_search(table, &entry, SnapshotAny);
+	while (!was_recalled && index_getnext_slot(scan, ForwardScanDirection, leaf->found))
+		was_recalled = time_of(table, leaf->found) == hot_table_time(table) &&
+			write_statement_has_recalled(leaf->found);
+	index_endscan(scan);
+	ExecClearTuple(leaf->found);
+	MemoryContextSwitchTo(caller);
+	return was_recalled && entry.index->rd_index->indimmediate;
+}
+
 /* Does the index at a position have an entry for the current row that must be unique? */
 static bool
 form_unique_entry(HotTable *table, int position, IndexEntry *entry)
@@ -504,7 +483,7 @@ form_unique_entry(HotTable *table, int position, IndexEntry *entry)
 	context->ecxt_scantuple = table->leaf->row;
 	if (!ExecQual(info->ii_PredicateState, context))
 		return false;
-	form_entry(table, position, entry);
+	form_entry(table, table->leaf->row, position, entry);
 	for (int i = 0; i < info->ii_NumIndexKeyAttrs; i++)
 	{
 		if (entry->nulls[i] && !info->ii_NullsNotDistinct)
@@ -539,7 +518,11 @@ check_position(HotTable *table, int position)
 		IndexScanDesc scan = begin_search(table, &entry, SnapshotSelf);
 
 		if (index_getnext_slot(scan, ForwardScanDirection, leaf->found))
+		{
+			/* The server shows the new row's spelling of the key. */
+			form_entry(table, leaf->found, position, &entry);
 			report_duplicate(leaf->info->ri_RelationDesc, &entry);
+		}
 		index_endscan(scan);
 		ExecClearTuple(leaf->found);
 	}

@@ -45,6 +45,12 @@ extern Timestamp hot_table_time(const HotTable *table);
 extern RowPlace hot_table_find(HotTable *table, TransactionId *holder);
 
 /*
+ * Has this transaction recalled the current row, so that the heap's index enforces its key?  A
+ * deferrable index does not, since a recall skips its check.
+ */
+extern bool hot_table_was_recalled(HotTable *table);
+
+/*
  * Raises 23505 if a live row of the heap has the current row's key in a unique index.  InvalidOid
  * stands for the index of the mirror's key.
  */

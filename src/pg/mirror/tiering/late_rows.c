@@ -173,41 +173,44 @@ lacks_key_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
 typedef struct KeyReport
 {
 	const Mirror *mirror;
+	HotTable   *table;			/* NULL unless the source is transparent */
+	bool		has_conflict;
 	const char *detail;
-	TupleTableSlot *key;
 } KeyReport;
 
-/*
- * Raises 23505 in the server's words, which applications parse, if the heap of a transparent table
- * still has the new row with a key.  The key includes all columns that choose a partition.
- */
+/* Makes a key the current row of a HotTable.  It has all columns that choose a partition. */
 static void
-report_like_server(const Mirror *mirror, TupleTableSlot *key)
+route_key(const KeyReport *report, TupleTableSlot *key)
 {
-	HotTable   *table = hot_table_open(mirror, GetActiveSnapshot());
-	TupleTableSlot *row = ExecStoreAllNullTuple(hot_table_slot(table));
+	TupleTableSlot *row = ExecStoreAllNullTuple(hot_table_slot(report->table));
 
-	foreach_node(String, name, mirror_columns(mirror->queue))
+	foreach_node(String, name, mirror_columns(report->mirror->queue))
 	{
-		int			i = get_attnum(mirror->source, name->sval) - 1;
+		int			i = get_attnum(report->mirror->source, name->sval) - 1;
 
 		row->tts_values[i] = slot_getattr(key, foreach_current_index(name) + 1, &row->tts_isnull[i]);
 	}
-	hot_table_route(table);
-	hot_table_check_index(table, InvalidOid);
-	hot_table_close(table);
+	hot_table_route(report->table);
 }
 
-/* RowCallback: describes the row's key in the KeyReport arg. */
+/* RowCallback: describes the first key that conflicts in the KeyReport arg. */
 static void
-describe_conflict(TupleTableSlot *row, void *arg)
+describe_conflict(TupleTableSlot *key, void *arg)
 {
 	KeyReport  *report = arg;
 
-	report->detail = mirror_describe_key(report->mirror, row);
-	report->key = MakeSingleTupleTableSlot(CreateTupleDescCopy(row->tts_tupleDescriptor),
-										   &TTSOpsVirtual);
-	ExecCopySlot(report->key, row);
+	if (report->has_conflict)
+		return;
+	if (report->table != NULL)
+	{
+		route_key(report, key);
+
+		/* A trigger or a function of the command may have recalled the row to delete it. */
+		if (hot_table_was_recalled(report->table))
+			return;
+	}
+	report->has_conflict = true;
+	report->detail = mirror_describe_key(report->mirror, key);
 }
 
 /*
@@ -223,17 +226,23 @@ reject_cold_keys(const LateKeys *found)
 	QueryScope	scope = {0};
 
 	/* No other partition can have had the key of an attached row. */
-	const char *from = psprintf("%s WHERE %s AND %s LIMIT 1", batch_sql(&scope, found),
+	const char *from = psprintf("%s WHERE %s AND %s", batch_sql(&scope, found),
 								lacks_key_sql(&scope, mirror, mirror->queue),
 								is_attach ? "true" : lacks_key_sql(&scope, mirror, mirror->source));
 
 	if (!is_attach)
 		GetActiveSnapshot()->curcid = found->command;
-	if (mirror_run_query(mirror, select_keys(&scope, mirror, from), describe_conflict,
-						 &report) == 0)
-		return;
 	if (mirror->is_transparent && !is_attach)
-		report_like_server(mirror, report.key);
+		report.table = hot_table_open(mirror, GetActiveSnapshot());
+	(void) mirror_run_query(mirror, select_keys(&scope, mirror, from), describe_conflict, &report);
+
+	/* Prefer the server's words, which applications parse. */
+	if (report.has_conflict && report.table != NULL)
+		hot_table_check_index(report.table, InvalidOid);
+	if (report.table != NULL)
+		hot_table_close(report.table);
+	if (!report.has_conflict)
+		return;
 	if (pg_class_aclcheck(mirror->source, GetUserId(), ACL_SELECT) != ACLCHECK_OK ||
 		check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED)
 		report.detail = NULL;
