@@ -168,13 +168,6 @@ check_keys(PendingCheck *batch)
 	UnregisterSnapshot(latest);
 }
 
-/* Likewise.  The second function gives the deferrable keys of a leaf a batch of their own. */
-static void
-check_deferrable_keys(PendingCheck *batch)
-{
-	check_keys(batch);
-}
-
 /* ---- collecting keys ---- */
 
 /* Has an UPDATE changed a column that a key depends on? */
@@ -205,13 +198,11 @@ changes_key(const ColdKey *key, TupleTableSlot *old, TupleTableSlot *row)
 static LeafKeys *
 batch_for(Oid source, Oid leaf, bool is_deferred)
 {
-	CheckFunction check = is_deferred ? check_deferrable_keys : check_keys;
-	LeafKeys   *keys = pending_check_find(check, leaf);
+	LeafKeys   *keys = pending_check_find(check_keys, leaf, is_deferred);
 
 	if (keys == NULL)
 	{
-		keys = pending_check_begin(check, leaf, sizeof *keys);
-		keys->batch.awaits_commit = is_deferred;
+		keys = pending_check_begin(check_keys, leaf, is_deferred, sizeof *keys);
 		keys->source = source;
 	}
 	return keys;
