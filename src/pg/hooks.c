@@ -41,12 +41,12 @@
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
-#include "pg/mirror/cold_change.h"
+#include "pg/mirror/cold/pending_check.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/pending_check.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
@@ -54,9 +54,9 @@
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
-#include "pg/mirror/transparent/first_rows.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/transparent/run_checks.h"
+#include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/whole_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
@@ -258,7 +258,7 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 	else if (rte->rtekind == RTE_SUBQUERY && rte->inh)
 	{
 		whole_table_correct_cost(root, rel);
-		first_rows_add_path(root, rel);
+		source_limit_add_path(root, rel);
 	}
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
 		source_paths_add(root, rel, rte);
@@ -361,7 +361,7 @@ may_be_cursor(const QueryDesc *query)
 static bool
 prepare_rows(QueryDesc *query)
 {
-	return write_checks_start(query) && cold_change_is_current(query);
+	return write_checks_start(query) && cold_rows_are_current(query);
 }
 
 static void

@@ -26,7 +26,7 @@
 #include "pg/history/conflicts.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
-#include "pg/mirror/pending_check.h"
+#include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/worker/mirror_worker.h"

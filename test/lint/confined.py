@@ -20,15 +20,17 @@ RULES = [
     Rule(r"RelationGetPartition(Key|Desc|Qual)|get_partition_qual_relid|get_qual_from_partbound"
          r"|pg_get_partconstrdef_string|pg_get_partition_constraintdef|PartitionDirectoryLookup"
          r"|ExecSetupPartitionTupleRouting",
-         # The last two only look at what the planner has loaded for the query.
+         # The planner's two only look at what it has loaded for the query.  The mirror's two are a
+         # write, and DDL for which the server has loaded the key.
          ["relation/trusted_constraint.c", "planner/hooks/member_placeholders.c",
-          "planner/hooks/indexed_members.c"],
+          "planner/hooks/indexed_members.c", "mirror/tiering/hot_table.c",
+          "mirror/transparent/cold_constraints.c"],
          "loading a partition key runs its owner's code; use trusted_partition_qual()",
          "key = RelationGetPartitionKey(rel);"),
     Rule(r"DomainHasConstraints", [],
          "loading a domain runs its owner's code; use typemap_has_constraints()",
          "return DomainHasConstraints(type);"),
-    Rule(r"ExecPartitionCheck", ["executor/modify/"],
+    Rule(r"ExecPartitionCheck", ["executor/modify/", "mirror/tiering/hot_table.c"],
          "only a write may evaluate a partition key",
          "ExecPartitionCheck(result, slot, estate, true);"),
     Rule(r"SPI_(exec|prepare|cursor_open|cursor_parse)\w*", [],

@@ -4,6 +4,8 @@
 #ifndef LAKE_COLD_ROWS_H
 #define LAKE_COLD_ROWS_H
 
+#include "executor/execdesc.h"
+
 #include "pg/mirror/mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/util/internal_query.h"
@@ -35,5 +37,17 @@ extern uint64 cold_rows_query_lake(const Mirror *mirror, Query *query, RowCallba
 
 /* Counts the cold rows that satisfy a condition, which LIMIT may follow, in the latest state. */
 extern uint64 cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition);
+
+/*
+ * Raises 0A000 if a statement on the mirror could bypass something that a transparent source
+ * enforces.  "updated" lists the attributes that an UPDATE sets, and is NIL for a DELETE.
+ */
+extern void cold_rows_check_change(const Mirror *mirror, const List *updated);
+
+/*
+ * Does the snapshot of a started query still tell which rows are cold, for each such mirror that it
+ * changes?
+ */
+extern bool cold_rows_are_current(const QueryDesc *query);
 
 #endif							/* LAKE_COLD_ROWS_H */

@@ -30,11 +30,11 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/table/ddl_definition.h"
-#include "pg/mirror/cold_version.h"
-#include "pg/mirror/key_summary.h"
+#include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/key_summary.h"
+#include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/pending_check.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_backend.h"
 #include "pg/util/extension_objects.h"
@@ -551,7 +551,9 @@ check_transition(const Mirror *mirror)
 			 mirror->name, from, mirror->phase);
 }
 
-/* A mirror that is being restored needs no key yet, since a dump can create that after the trigger. */
+/*
+ * A mirror that is being restored needs no key yet, since a dump can create that after the trigger.
+ */
 static bool
 lacks_key(const Mirror *mirror)
 {
@@ -564,7 +566,8 @@ throw_missing_key(const Mirror *mirror, const char *hint)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("transparent table \"%s\" must have a primary key", get_rel_name(mirror->source)),
+			errmsg("transparent table \"%s\" must have a primary key",
+				   get_rel_name(mirror->source)),
 			errhint("%s", hint));
 }
 

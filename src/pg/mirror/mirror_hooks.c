@@ -17,9 +17,8 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/mirror/catch_up.h"
-#include "pg/mirror/cold_change.h"
+#include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/cold_version.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -474,7 +473,7 @@ open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (v
 					errdetail("The key and the tiering column identify a cold row."),
 					errhint("Delete the row from the mirror, and insert the new version into the source."));
 	}
-	cold_change_check(mirror, updated);
+	cold_rows_check_change(mirror, updated);
 	cold_rows_change(mirror, open, arg);
 }
 

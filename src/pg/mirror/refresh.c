@@ -403,7 +403,8 @@ run_refresh(void *arg)
 		refresh->copies_all = true;
 	write_rows(refresh);
 	if (refresh->state.stale != NIL || refresh->copies_all)
-		summarize_span(mirror, &refresh->boundary, (TimeSpan) {DT_NOBEGIN, refresh->boundary.value});
+		summarize_span(mirror, &refresh->boundary,
+					   (TimeSpan) {DT_NOBEGIN, refresh->boundary.value});
 	else
 		summarize_queued_rows(mirror, &refresh->boundary);
 	mirror_queue_clear(mirror, refresh->snapshot);

@@ -30,10 +30,10 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "pg/mirror/cold_keys.h"
+#include "pg/mirror/cold/cold_keys.h"
+#include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/key_summary.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/cold_version.h"
-#include "pg/mirror/key_summary.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/summarize.h"
 #include "pg/util/compat.h"
@@ -197,7 +197,8 @@ summarize_queued_rows(const Mirror *mirror, const Boundary *boundary)
 	Collector	self;
 	const char *rows;
 
-	if (!has_summaries(mirror) || !mirror_queue_has_span(mirror, boundary, old, GetActiveSnapshot()))
+	if (!has_summaries(mirror) ||
+		!mirror_queue_has_span(mirror, boundary, old, GetActiveSnapshot()))
 		return;
 	self = begin_collector(mirror, true);
 	rows = mirror_queued_rows_sql(&scope, mirror, self.columns);
@@ -214,10 +215,10 @@ summarize_missing_keys(const Mirror *mirror, const Boundary *boundary)
 
 	if (!has_summaries(mirror))
 		return false;
-	if (!cold_version_is_known(mirror, GetActiveSnapshot()))
+	if (!cold_version_is_known(mirror->target, GetActiveSnapshot()))
 	{
 		key_summary_keep(mirror->target, NIL);
-		if (!cold_version_record(mirror))
+		if (!cold_version_record(mirror->target))
 			return false;
 	}
 	self = begin_collector(mirror, false);

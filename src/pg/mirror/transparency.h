@@ -41,7 +41,8 @@ typedef bool (*OldRowTest) (FunctionCallInfo fcinfo, const Mirror *mirror);
 
 /*
  * Implements an SQL function that returns the boundary under the active snapshot, or -infinity if
- * the test fails, which may be NULL.  Its first arguments are a table and a null of the result type.
+ * the test fails, which may be NULL.  Its first arguments are a table and a null of the result
+ * type.
  */
 extern Datum transparency_boundary_call(FunctionCallInfo fcinfo, OldRowTest may_be_old);
 

@@ -27,10 +27,10 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/pending_check.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -433,7 +433,8 @@ check_truncate(const Mirror *mirror, Oid relid)
 	if (mirror_is_transparent(mirror) && cold_partition_has_rows(mirror, relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot truncate table \"%s\" because it has cold rows", get_rel_name(relid)),
+				errmsg("cannot truncate table \"%s\" because it has cold rows",
+					   get_rel_name(relid)),
 				errhint("Use DELETE on %s instead, or first delete them through the mirror %s.",
 						ddl_quoted_name(mirror->source), ddl_quoted_name(mirror->target)));
 }

@@ -386,7 +386,9 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 bool
 cold_partition_has_rows(const Mirror *mirror, Oid relid)
 {
-	Departure	self = {.mirror = mirror, .relid = relid, .boundary = mirror_latest_boundary(mirror)};
+	Departure	self = {
+		.mirror = mirror, .relid = relid, .boundary = mirror_latest_boundary(mirror)
+	};
 	QueryScope	scope = {0};
 	const char *condition = "true";
 

@@ -36,13 +36,13 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold/tier_lock.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/summarize.h"
-#include "pg/mirror/tier_lock.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/empty_partition.h"
 #include "pg/mirror/tiering/eviction.h"
@@ -436,6 +436,7 @@ static Timestamp
 with_late_rows(const Mirror *mirror, Timestamp limit)
 {
 	bool		expires_recalled_rows = mirror->is_transparent && mirror->keep_lake != NULL;
+	TimestampTz now = GetCurrentTransactionStartTimestamp();
 	Boundary	boundary;
 
 	if ((mirror->has_key && !expires_recalled_rows) || !mirror_has_cold_rows(mirror))
@@ -447,14 +448,13 @@ with_late_rows(const Mirror *mirror, Timestamp limit)
 		return limit;
 	if (mirror->has_key)
 		boundary.value = Min(boundary.value,
-							 boundary_cutoff(mirror, &boundary, GetCurrentTransactionStartTimestamp(),
-											 mirror->keep_lake));
+							 boundary_cutoff(mirror, &boundary, now, mirror->keep_lake));
 	return Max(limit, boundary.value);
 }
 
 /*
- * Might any row of the source be due for eviction?  Without keep_local, only late rows are.  Without
- * a key they are queued, so the source need not be searched.
+ * Might any row of the source be due for eviction?  Without keep_local, only late rows are.
+ * Without a key they are queued, so the source need not be searched.
  */
 static bool
 may_have_due_rows(const Eviction *self)
@@ -476,7 +476,8 @@ whole_partitions(const Eviction *self, Timestamp cutoff)
 
 	if (cutoff == DT_NOBEGIN)
 		return NIL;
-	foreach_ptr(RangePartition, partition, cold_partition_list(self->mirror->source, &self->boundary))
+	foreach_ptr(RangePartition, partition,
+				cold_partition_list(self->mirror->source, &self->boundary))
 	{
 		if (!self->mirror->is_transparent || partition->span.to > cutoff ||
 			partition_page_count(partition->relid) >= MIN_PAGES_TO_EMPTY)
@@ -590,7 +591,9 @@ exclude_recalls(void *arg)
 	AtEOXact_GUC(true, nest_level);
 }
 
-/* Takes a snapshot that sees all recalls, in place of the active one.  Returns false if it cannot. */
+/*
+ * Takes a snapshot that sees all recalls, in place of the active one.  Returns false if it cannot.
+ */
 static bool
 wait_for_recalls(Eviction *self)
 {

@@ -107,18 +107,18 @@ static void
 visit_blocks(Relation rel, const TouchedBlocks *blocks, Snapshot snapshot, RowCallback callback,
 			 void *arg)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "scan",
-																	   ALLOCSET_SMALL_SIZES));
+	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "deleted rows",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
 	TupleTableSlot *slot = table_slot_create(rel, NULL);
 	ItemPointerData from;
-	MemoryContext context;
 	ItemPointerData to;
 	TableScanDesc scan;
 
 	ItemPointerSet(&from, blocks->first, FirstOffsetNumber);
 	ItemPointerSet(&to, blocks->last, MaxOffsetNumber);
 	scan = compat_begin_range_scan(rel, SnapshotAny, &from, &to);
-	context = MemoryContextSwitchTo(caller);
+	MemoryContextSwitchTo(caller);
 	while (table_scan_getnextslot_tidrange(scan, ForwardScanDirection, slot))
 	{
 		if (tuple_life_read(slot).own_deletion < snapshot->curcid)
@@ -227,7 +227,8 @@ find_key_index(const Mirror *mirror, const ResultRelInfo *info)
 static bool
 is_rewritten(Relation rel, Snapshot snapshot)
 {
-	HeapTuple	row = system_row(RelationRelationId, ClassOidIndexId, RelationGetRelid(rel), snapshot);
+	HeapTuple	row = system_row(RelationRelationId, ClassOidIndexId, RelationGetRelid(rel),
+								 snapshot);
 
 	return row == NULL || ((Form_pg_class) GETSTRUCT(row))->relfilenode != rel->rd_rel->relfilenode;
 }
@@ -409,7 +410,8 @@ examine_version(const HotTable *table, TupleTableSlot *version, TransactionId *h
 {
 	TupleLife	life = tuple_life_read(version);
 
-	if (table_tuple_satisfies_snapshot(table->leaf->info->ri_RelationDesc, version, table->snapshot))
+	if (table_tuple_satisfies_snapshot(table->leaf->info->ri_RelationDesc, version,
+									   table->snapshot))
 	{
 		if (life.is_moved && has_committed(life.deleter))
 			return ROW_HAS_MOVED;

@@ -26,10 +26,10 @@
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
 
+#include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/pending_check.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/hot_table.h"
 #include "pg/mirror/tiering/late_rows.h"
@@ -188,7 +188,8 @@ route_key(const KeyReport *report, TupleTableSlot *key)
 	{
 		int			i = get_attnum(report->mirror->source, name->sval) - 1;
 
-		row->tts_values[i] = slot_getattr(key, foreach_current_index(name) + 1, &row->tts_isnull[i]);
+		row->tts_values[i] = slot_getattr(key, foreach_current_index(name) + 1,
+										  &row->tts_isnull[i]);
 	}
 	hot_table_route(report->table);
 }

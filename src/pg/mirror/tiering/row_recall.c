@@ -11,6 +11,9 @@
  * 2. No other session can recall the row between that test and the insertion (tier_lock.c).
  *
  * 3. Rows are recalled in the order of their keys, so that two statements do not deadlock.
+ *
+ * 4. A DELETE or a locking clause runs no index expression on a heap table.  So those of a recall
+ * never get more privileges than the table's owner has.
  */
 #include "postgres.h"
 
@@ -25,8 +28,8 @@
 #include "utils/typcache.h"
 
 #include "pg/config/guc.h"
-#include "pg/mirror/cold_version.h"
-#include "pg/mirror/tier_lock.h"
+#include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/tier_lock.h"
 #include "pg/mirror/tiering/hot_table.h"
 #include "pg/mirror/tiering/row_recall.h"
 #include "pg/testing/injection_point.h"
@@ -118,7 +121,7 @@ prepare_insertions(RowRecall *recall)
 			return false;
 		(void) tier_lock_recall(mirror->target, true);
 	}
-	recall->is_outdated |= cold_version_has_changed(mirror, recall->snapshot);
+	recall->is_outdated |= cold_version_has_changed(mirror->target, recall->snapshot);
 	recall->may_insert = !recall->is_outdated;
 	return recall->may_insert;
 }
@@ -190,7 +193,11 @@ needs_recall(RowRecall *recall, Datum row)
 bool
 row_recall_now(RowRecall *recall, Datum row)
 {
-	return needs_recall(recall, row) && recall_current_row(recall);
+	SavedIdentity caller = identity_reduce(recall->mirror->owner);
+	bool		is_inserted = needs_recall(recall, row) && recall_current_row(recall);
+
+	identity_restore(&caller);
+	return is_inserted;
 }
 
 /* Begins a sort of the source's rows by the mirror's key. */
@@ -220,8 +227,11 @@ void
 row_recall_later(RowRecall *recall, Datum row)
 {
 	TupleTableSlot *slot = hot_table_slot(recall->table);
+	SavedIdentity user = identity_reduce(recall->mirror->owner);
+	bool		is_needed = needs_recall(recall, row);
 
-	if (!needs_recall(recall, row))
+	identity_restore(&user);
+	if (!is_needed)
 		return;
 	check_limit(recall, ++recall->postponed_count);
 	if (recall->postponed == NULL)
@@ -246,6 +256,7 @@ recall_postponed_rows(RowRecall *recall)
 	TupleTableSlot *row = hot_table_slot(recall->table);
 	TupleTableSlot *sorted = MakeSingleTupleTableSlot(row->tts_tupleDescriptor,
 													  &TTSOpsMinimalTuple);
+	SavedIdentity caller = identity_reduce(recall->mirror->owner);
 
 	tuplesort_performsort(recall->postponed);
 	while (!recall->is_outdated &&
@@ -256,6 +267,7 @@ recall_postponed_rows(RowRecall *recall)
 		hot_table_route(recall->table);
 		(void) recall_current_row(recall);
 	}
+	identity_restore(&caller);
 	ExecDropSingleTupleTableSlot(sorted);
 	tuplesort_end(recall->postponed);
 }

@@ -28,7 +28,9 @@ TupleLife
 tuple_life_read(TupleTableSlot *slot)
 {
 	HeapTupleHeader header = lock_tuple(slot);
-	TupleLife	life = {.inserter = HeapTupleHeaderGetXmin(header), .own_deletion = InvalidCommandId};
+	TupleLife	life = {
+		.inserter = HeapTupleHeaderGetXmin(header), .own_deletion = InvalidCommandId
+	};
 
 	if ((header->t_infomask & HEAP_XMAX_INVALID) == 0 &&
 		!HEAP_XMAX_IS_LOCKED_ONLY(header->t_infomask))

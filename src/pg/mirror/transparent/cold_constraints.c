@@ -1,8 +1,9 @@
 /*
  * Verifying the new constraints of a transparent table on its cold rows.
  *
- * The server verifies a constraint by scanning the heap.  Once the command has ended, a query on the
- * whole table repeats that.  The constraint is enforced for new rows by then, so none can slip in.
+ * The server verifies a constraint by scanning the heap.  Once the command has ended, a query on
+ * the whole table repeats that.  The constraint is enforced for new rows by then, so none can slip
+ * in.
  */
 #include "postgres.h"
 
@@ -178,7 +179,8 @@ verify_index(const Verification *self, Relation index)
 
 		order->tleSortGroupRef = entry->ressortgroupref = i + 1;
 		order->eqop = get_opfamily_member(index->rd_opfamily[i], type, type, BTEqualStrategyNumber);
-		order->sortop = get_opfamily_member(index->rd_opfamily[i], type, type, BTLessStrategyNumber);
+		order->sortop = get_opfamily_member(index->rd_opfamily[i], type, type,
+											BTLessStrategyNumber);
 		query->sortClause = lappend(query->sortClause, order);
 		fmgr_info(get_opcode(order->eqop), &comparison.equal[i]);
 	}

@@ -77,7 +77,8 @@ part_condition(const KeyPart *part, int position, const List *rows)
 	{
 		has_null |= row->nulls[position];
 		if (!row->nulls[position])
-			(void) accumArrayResult(array, row->values[position], false, type, CurrentMemoryContext);
+			(void) accumArrayResult(array, row->values[position], false, type,
+									CurrentMemoryContext);
 	}
 	if (array->nelems > 0)
 		alternatives = list_make1(equals_any(part, value, array));

@@ -4,7 +4,7 @@
 #ifndef LAKE_KEY_ROWS_H
 #define LAKE_KEY_ROWS_H
 
-#include "pg/mirror/cold_keys.h"
+#include "pg/mirror/cold/cold_keys.h"
 #include "pg/mirror/mirror.h"
 
 /* The values of the parts of a ColdKey in one row */

@@ -25,9 +25,9 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "pg/mirror/cold_version.h"
-#include "pg/mirror/key_summary.h"
-#include "pg/mirror/pending_check.h"
+#include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/key_summary.h"
+#include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/tiering/hot_table.h"
 #include "pg/mirror/tiering/row_recall.h"
 #include "pg/mirror/transparency.h"
@@ -92,7 +92,7 @@ has_new_cold_rows(const Mirror *mirror, Snapshot snapshot)
 	TieringState now = mirror_state_read(mirror->target, NULL).tiering;
 
 	return before.refresh != now.refresh || before.boundary != now.boundary ||
-		cold_version_has_changed(mirror, snapshot);
+		cold_version_has_changed(mirror->target, snapshot);
 }
 
 /*
@@ -162,7 +162,7 @@ check_keys(PendingCheck *batch)
 	if (mirror == NULL)
 		return;
 	latest = RegisterSnapshot(GetLatestSnapshot());
-	summary = key_summary_open(mirror, latest);
+	summary = key_summary_open(mirror->target, latest);
 	foreach_ptr(const IndexKeys, index, keys->indexes)
 		check_index(mirror, batch->object, &summary, index);
 	UnregisterSnapshot(latest);

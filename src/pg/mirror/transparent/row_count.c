@@ -52,10 +52,11 @@ add_rows(Node *count, Node *more)
 Node *
 row_count_of(const Query *query)
 {
-	if (query->limitOffset == NULL)
+	Node	   *offset = copyObject(query->limitOffset);
+
+	if (offset == NULL)
 		return copyObject(query->limitCount);
-	return add_rows(query->limitCount,
-					bigint_extreme(IS_GREATEST, copyObject(query->limitOffset), bigint_constant(0)));
+	return add_rows(query->limitCount, bigint_extreme(IS_GREATEST, offset, bigint_constant(0)));
 }
 
 Node *

@@ -6,8 +6,6 @@
  */
 #include "postgres.h"
 
-#include "parser/analyze.h"
-#include "parser/parser.h"
 #include "rewrite/rewriteHandler.h"
 
 #include "pg/functions/arguments.h"
@@ -16,6 +14,7 @@
 #include "pg/util/ddl_command.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/sql_text.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tier_counts);
 
@@ -33,8 +32,7 @@ static int64
 count_rows(Oid relid, bool only_heap)
 {
 	const char *sql = psprintf("SELECT pg_catalog.count(*) FROM %s", ddl_quoted_name(relid));
-	RawStmt    *statement = linitial(raw_parser(sql, RAW_PARSE_DEFAULT));
-	Query	   *query = parse_analyze_fixedparams(statement, sql, NULL, 0, NULL);
+	Query	   *query = sql_text_analyze_query(sql);
 	RangeTblEntry *rte = linitial(query->rtable);
 	int64		count;
 

@@ -28,7 +28,7 @@
 #include "utils/rel.h"
 
 #include "pg/mirror/transparency.h"
-#include "pg/mirror/transparent/key_lookup.h"
+#include "pg/mirror/transparent/key_boundary.h"
 #include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/planner/plan.h"
@@ -49,7 +49,7 @@ typedef struct TierUnion
 	const Mirror *mirror;
 	bool		has_any_ctid;	/* will any ctid do that no hot row has? */
 	Relation	source;
-	Expr	   *boundary;		/* see key_lookup_boundary() */
+	Expr	   *boundary;		/* see key_boundary_expression() */
 	List	   *columns;		/* the Vars that the query uses, with varno 1 */
 } TierUnion;
 
@@ -106,8 +106,8 @@ tier_empty_entry(void)
 }
 
 /*
- * Locks a table, and returns an entry for it.  marker, unless it is NULL, becomes its enrname, which
- * keeps the entry from being replaced in turn.
+ * Locks a table, and returns an entry for it.  marker, unless it is NULL, becomes its enrname,
+ * which keeps the entry from being replaced in turn.
  */
 static RangeTblEntry *
 table_entry(Oid relid, const char *marker)
@@ -541,7 +541,7 @@ tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows r
 	List	   *policies = copyObject(rte->securityQuals);
 
 	check_entry(query, rte);
-	self.boundary = key_lookup_boundary(mirror, query, rtindex);
+	self.boundary = key_boundary_expression(mirror, query, rtindex);
 	ChangeVarNodes((Node *) policies, rtindex, 1, 0);
 	self.has_any_ctid = rows == TIER_OLD_ROWS && query_only_equates_ctid(query, rtindex);
 	rte->securityQuals = NIL;

@@ -3,8 +3,8 @@
  *
  * The server looks for a conflict in the heap's indexes, so the row must be there by then.  Its key
  * is known only after the BEFORE triggers and the generated columns.  At just that point the server
- * tests the row against the policies for INSERT, in every partition.  So the statement gets one more
- * such test, which recalls the rows and always passes.
+ * tests the row against the policies for INSERT, in every partition.  So the statement gets one
+ * more such test, which recalls the rows and always passes.
  */
 #include "postgres.h"
 
@@ -18,7 +18,7 @@
 #include "utils/snapmgr.h"
 #include "utils/typcache.h"
 
-#include "pg/mirror/key_summary.h"
+#include "pg/mirror/cold/key_summary.h"
 #include "pg/mirror/tiering/row_recall.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/kept_references.h"
@@ -90,7 +90,7 @@ begin_upsert(FunctionCallInfo fcinfo)
 	snapshot = self->statement->query->snapshot;
 	self->keys = cold_keys_of(self->mirror->source, relid);
 	self->row = MakeSingleTupleTableSlot(lookup_rowtype_tupdesc_copy(type, -1), &TTSOpsVirtual);
-	self->summary = key_summary_open(self->mirror, snapshot);
+	self->summary = key_summary_open(self->mirror->target, snapshot);
 	self->has_old_rows = transparency_boundary(self->mirror, snapshot).value != DT_NOBEGIN;
 	MemoryContextSwitchTo(caller);
 	return self;
@@ -139,8 +139,11 @@ lakefdw_recall_conflicts(PG_FUNCTION_ARGS)
 	{
 		KeyValues	values;
 
-		if (!OidIsValid(key->index) || key->is_deferrable || !cold_key_read(key, self->row, &values) ||
-			!key_summary_may_have(&self->summary, key->signature, cold_key_fingerprint(key, &values)))
+		if (!OidIsValid(key->index) || key->is_deferrable ||
+			!cold_key_read(key, self->row, &values))
+			continue;
+		if (!key_summary_may_have(&self->summary, key->signature,
+								  cold_key_fingerprint(key, &values)))
 			continue;
 		while (!recall_key(self, key, &values))
 		{

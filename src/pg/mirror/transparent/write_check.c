@@ -446,8 +446,8 @@ finish_check(Query *statement, Check *check)
 	row = expose_row(check->query, &check->table);
 	rows = select_matches(check->query);
 	rows->targetList = check_columns(check, row, (Node *) makeNullConst(INT8OID, -1, InvalidOid));
-	add_check(statement, check, rows, check->table.level == check->query ? rows : check->table.level,
-			  ROWS_CHECK);
+	add_check(statement, check, rows,
+			  check->table.level == check->query ? rows : check->table.level, ROWS_CHECK);
 }
 
 /* Adds a check for each action WHEN NOT MATCHED BY SOURCE, which can affect any cold row. */
@@ -502,7 +502,8 @@ check_current_of(Query *query)
 		if (!IsA(qual, CurrentOfExpr))
 			continue;
 		name = list_make1(cursor_name((CurrentOfExpr *) qual));
-		add_subquery(query, tier_select(tier_empty_entry(), name, NULL), EXPR_SUBLINK, CURSOR_CHECK);
+		add_subquery(query, tier_select(tier_empty_entry(), name, NULL), EXPR_SUBLINK,
+					 CURSOR_CHECK);
 		return true;
 	}
 	return false;

@@ -3,8 +3,8 @@
  *
  * If the conditions give the values of a key, the boundary becomes a function of those.  It is
  * -infinity if the summary excludes them.  The source then supplies all of its rows and the mirror
- * none, so neither the lake table nor the queue is read.  Both halves of the query call the function
- * under the same snapshot, and so agree.
+ * none, so neither the lake table nor the queue is read.  Both halves of the query call the
+ * function under the same snapshot, and so agree.
  */
 #include "postgres.h"
 
@@ -16,10 +16,10 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/mirror/cold_keys.h"
-#include "pg/mirror/key_summary.h"
+#include "pg/mirror/cold/cold_keys.h"
+#include "pg/mirror/cold/key_summary.h"
 #include "pg/mirror/transparency.h"
-#include "pg/mirror/transparent/key_lookup.h"
+#include "pg/mirror/transparent/key_boundary.h"
 #include "pg/mirror/transparent/query_traits.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
@@ -137,7 +137,7 @@ key_boundary_function(void)
 
 /* Unique keys come first among the keys, and exclude more than foreign keys do. */
 Expr *
-key_lookup_boundary(const Mirror *mirror, const Query *query, Index rtindex)
+key_boundary_expression(const Mirror *mirror, const Query *query, Index rtindex)
 {
 	Oid			type = mirror_column_type(mirror->source, mirror->tiering_column);
 	List	   *quals = filters_of(query);
@@ -196,7 +196,7 @@ may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
 		values.nulls[i] = false;
 		types[i] = get_fn_expr_argtype(fcinfo->flinfo, ARG_FIRST_VALUE + i);
 	}
-	summary = key_summary_open(mirror, GetActiveSnapshot());
+	summary = key_summary_open(mirror->target, GetActiveSnapshot());
 	return key_summary_may_have(&summary, key->signature,
 								cold_key_fingerprint_as(key, &values, types));
 }

@@ -21,7 +21,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/hosted_catalog.h"
-#include "pg/mirror/cold_version.h"
+#include "pg/mirror/cold/cold_version.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -80,37 +80,37 @@ find_record(Oid target, const char *location, Snapshot snapshot)
 
 /* Returns the metadata file in the catalog entry of a mirror, or NULL. */
 static const char *
-current_location(const Mirror *mirror, Snapshot snapshot)
+current_location(Oid target, Snapshot snapshot)
 {
 	LakeServerOptions server;
 	LakeTableOptions table;
 	CatalogEntry entry;
 
-	options_get_server(GetForeignServerIdByRelId(mirror->target), &server);
-	options_get_table(mirror->target, &table);
+	options_get_server(GetForeignServerIdByRelId(target), &server);
+	options_get_table(target, &table);
 	if (!hosted_catalog_find(&server, options_ident(&table), snapshot, &entry))
 		return NULL;
 	return entry.location;
 }
 
 static ColdVersion
-read_version(const Mirror *mirror, Snapshot snapshot)
+read_version(Oid target, Snapshot snapshot)
 {
-	return find_record(mirror->target, current_location(mirror, snapshot), snapshot);
+	return find_record(target, current_location(target, snapshot), snapshot);
 }
 
 bool
-cold_version_is_known(const Mirror *mirror, Snapshot snapshot)
+cold_version_is_known(Oid target, Snapshot snapshot)
 {
-	return read_version(mirror, snapshot).generation != 0;
+	return read_version(target, snapshot).generation != 0;
 }
 
 bool
-cold_version_has_changed(const Mirror *mirror, Snapshot snapshot)
+cold_version_has_changed(Oid target, Snapshot snapshot)
 {
 	Snapshot	now = RegisterSnapshot(GetLatestSnapshot());
-	ColdVersion before = read_version(mirror, snapshot);
-	ColdVersion after = read_version(mirror, now);
+	ColdVersion before = read_version(target, snapshot);
+	ColdVersion after = read_version(target, now);
 
 	UnregisterSnapshot(now);
 	if (strings_equal(before.location, after.location))
@@ -139,15 +139,14 @@ insert_record(Relation rel, Oid target, int64 generation, const char *location)
 }
 
 bool
-cold_version_record(const Mirror *mirror)
+cold_version_record(Oid target)
 {
-	const char *location = current_location(mirror, GetActiveSnapshot());
+	const char *location = current_location(target, GetActiveSnapshot());
 	Relation	rel = private_table_open("cold_versions", RowExclusiveLock);
 
-	Assert(mirror_excludes_refreshes(mirror->target));
-	cold_version_forget(mirror->target);
+	cold_version_forget(target);
 	if (location != NULL)
-		insert_record(rel, mirror->target, new_generation(), location);
+		insert_record(rel, target, new_generation(), location);
 	table_close(rel, NoLock);
 	return location != NULL;
 }

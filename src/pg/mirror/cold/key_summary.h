@@ -6,9 +6,8 @@
 #ifndef LAKE_KEY_SUMMARY_H
 #define LAKE_KEY_SUMMARY_H
 
+#include "utils/snapshot.h"
 #include "utils/tuplesort.h"
-
-#include "pg/mirror/mirror.h"
 
 /* The summary under one snapshot, which must stay registered */
 typedef struct KeySummary
@@ -18,7 +17,7 @@ typedef struct KeySummary
 	bool		is_trusted;		/* false after another engine's commit */
 } KeySummary;
 
-extern KeySummary key_summary_open(const Mirror *mirror, Snapshot snapshot);
+extern KeySummary key_summary_open(Oid target, Snapshot snapshot);
 
 /* Might a cold row have a fingerprint?  It might if that key has no trusted summary. */
 extern bool key_summary_may_have(const KeySummary *summary, int64 signature, uint64 fingerprint);

@@ -23,7 +23,7 @@
 #include "storage/proc.h"
 #include "utils/timestamp.h"
 
-#include "pg/mirror/tier_lock.h"
+#include "pg/mirror/cold/tier_lock.h"
 
 /* The sub-IDs of the locks on the foreign table.  Refreshes use 0. */
 enum

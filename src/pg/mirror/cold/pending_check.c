@@ -6,7 +6,7 @@
 #include "access/xact.h"
 #include "utils/memutils.h"
 
-#include "pg/mirror/pending_check.h"
+#include "pg/mirror/cold/pending_check.h"
 #include "pg/transaction/xact.h"
 
 /* A batch is checked early at this size, which is about a million keys. */

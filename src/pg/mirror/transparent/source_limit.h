@@ -1,8 +1,8 @@
 /*
  * Reading the first rows of a transparent table, in some order, through the source's index.
  */
-#ifndef LAKE_FIRST_ROWS_H
-#define LAKE_FIRST_ROWS_H
+#ifndef LAKE_SOURCE_LIMIT_H
+#define LAKE_SOURCE_LIMIT_H
 
 #include "nodes/pathnodes.h"
 
@@ -10,6 +10,6 @@
  * For set_rel_pathlist_hook.  If a relation is the union of a transparent table, and the query only
  * sorts and limits its rows, adds a path that takes just the first rows of the source.
  */
-extern void first_rows_add_path(PlannerInfo *root, RelOptInfo *rel);
+extern void source_limit_add_path(PlannerInfo *root, RelOptInfo *rel);
 
-#endif							/* LAKE_FIRST_ROWS_H */
+#endif							/* LAKE_SOURCE_LIMIT_H */

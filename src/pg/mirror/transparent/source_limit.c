@@ -14,7 +14,7 @@
 #include "optimizer/paths.h"
 #include "parser/parsetree.h"
 
-#include "pg/mirror/transparent/first_rows.h"
+#include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/row_count.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/util/compat.h"
@@ -35,7 +35,8 @@ is_only_sorted_and_limited(const PlannerInfo *root, const RelOptInfo *rel)
 	/* The planner leaves limit_tuples negative if anything combines or multiplies rows. */
 	return root->limit_tuples > 0 && root->sort_pathkeys != NIL && query->rowMarks == NIL &&
 		query->limitOption == LIMIT_OPTION_COUNT && bms_equal(rel->relids, root->all_baserels) &&
-		!root->hasPseudoConstantQuals && is_fixed(query->limitCount) && is_fixed(query->limitOffset);
+		!root->hasPseudoConstantQuals && is_fixed(query->limitCount) &&
+		is_fixed(query->limitOffset);
 }
 
 /* Returns a path for the first rows of the source's half, or NULL if no index has their order. */
@@ -54,7 +55,7 @@ limit_source(PlannerInfo *root, RelOptInfo *source)
 }
 
 void
-first_rows_add_path(PlannerInfo *root, RelOptInfo *rel)
+source_limit_add_path(PlannerInfo *root, RelOptInfo *rel)
 {
 	List	   *halves = NIL;
 	double		rows = 0;

@@ -22,9 +22,9 @@
 #include "utils/rel.h"
 
 #include "base/bytes.h"
-#include "pg/mirror/cold_keys.h"
-#include "pg/mirror/cold_version.h"
-#include "pg/mirror/key_summary.h"
+#include "pg/mirror/cold/cold_keys.h"
+#include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/key_summary.h"
 #include "pg/util/compat_heap.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -109,9 +109,9 @@ next_stored(ByteCursor *cursor, uint64 previous)
 }
 
 KeySummary
-key_summary_open(const Mirror *mirror, Snapshot snapshot)
+key_summary_open(Oid target, Snapshot snapshot)
 {
-	return (KeySummary) {mirror->target, snapshot, cold_version_is_known(mirror, snapshot)};
+	return (KeySummary) {target, snapshot, cold_version_is_known(target, snapshot)};
 }
 
 bool
@@ -241,7 +241,6 @@ key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints)
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	SummaryPage page = {.last = END_OF_RANGE};
 
-	Assert(mirror_excludes_refreshes(target));
 	advance_input(&merge);
 	if (!key_summary_exists(target, signature))
 		merge_page(&merge, &page);

@@ -1,26 +1,26 @@
 /*
  * Telling, without opening the lake table, whether the cold rows of a transparent table have been
- * changed there.  Snapshots must be MVCC snapshots.
+ * changed there.  target is the OID of its mirror.  Snapshots must be MVCC snapshots.
  */
 #ifndef LAKE_COLD_VERSION_H
 #define LAKE_COLD_VERSION_H
 
-#include "pg/mirror/mirror.h"
+#include "utils/snapshot.h"
 
 /*
  * Does a snapshot see a version of the lake table that only this database's commits through the
  * mirror separate from the one that cold_version_record() saw?
  */
-extern bool cold_version_is_known(const Mirror *mirror, Snapshot snapshot);
+extern bool cold_version_is_known(Oid target, Snapshot snapshot);
 
 /* Might a commit since the snapshot have changed cold rows, other than by a refresh? */
-extern bool cold_version_has_changed(const Mirror *mirror, Snapshot snapshot);
+extern bool cold_version_has_changed(Oid target, Snapshot snapshot);
 
 /*
  * Records the version that the active snapshot sees, and returns false if there is none.  The
  * caller must exclude refreshes.
  */
-extern bool cold_version_record(const Mirror *mirror);
+extern bool cold_version_record(Oid target);
 
 /* Removes the record. */
 extern void cold_version_forget(Oid target);

@@ -16,6 +16,7 @@
 #include "catalog/pg_am.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_index.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
@@ -33,9 +34,9 @@
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
-#include "pg/mirror/cold_keys.h"
-#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/cold/cold_keys.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/user_code.h"
 
@@ -125,7 +126,8 @@ add_part(ColdKey *key, const KeyTables *tables, Node *value, Oid equality, Oid c
 		type_is_array(type))
 		return;
 	entry = lookup_type_cache(type, TYPECACHE_EQ_OPR | TYPECACHE_HASH_EXTENDED_PROC);
-	if (!OidIsValid(entry->hash_extended_proc) || !identity_trusts_function(entry->hash_extended_proc))
+	if (!OidIsValid(entry->hash_extended_proc) ||
+		!identity_trusts_function(entry->hash_extended_proc))
 		return;
 	if (OidIsValid(equality) && equality != entry->eq_opr)
 		return;
@@ -149,7 +151,8 @@ column_var(Relation rel, AttrNumber attnum)
 {
 	Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 
-	return (Node *) makeVar(1, attnum, column->atttypid, column->atttypmod, column->attcollation, 0);
+	return (Node *) makeVar(1, attnum, column->atttypid, column->atttypmod, column->attcollation,
+							0);
 }
 
 /* Returns an expression or a list of them from a row of pg_index, or NULL. */
@@ -289,7 +292,7 @@ cold_keys_of_all_tables(Oid source)
 {
 	List	   *distinct = NIL;
 
-	foreach_oid(relid, mirror_source_tables(source, AccessShareLock))
+	foreach_oid(relid, find_all_inheritors(source, AccessShareLock, NULL))
 	{
 		foreach_ptr(ColdKey, key, build_keys(&(KeyTables) {source, relid, source}))
 		{
