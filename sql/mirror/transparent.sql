@@ -129,7 +129,7 @@ SELECT count(*) FROM events TABLESAMPLE SYSTEM (100);
 BEGIN;
 SET LOCAL enable_seqscan = off;
 SELECT same(format('SELECT id FROM parted ORDER BY id %s', tail))
-FROM unnest('{LIMIT 3, DESC LIMIT 3, LIMIT 4 OFFSET 18, DESC LIMIT 4 OFFSET 18}'::text[]) tail;
+FROM unnest('{LIMIT 3, DESC LIMIT 3, LIMIT 4 OFFSET 18, DESC LIMIT 4 OFFSET 18, LIMIT 0, LIMIT NULL}'::text[]) tail;
 SELECT try('EXPLAIN (COSTS OFF) SELECT * FROM parted ORDER BY id LIMIT 3') ~ 'Limit.*Append.*Limit.*Index';
 ROLLBACK;
 
@@ -138,7 +138,8 @@ SET lakefdw.as_of = '2001-01-01';
 SELECT count(*) FROM parted;
 RESET lakefdw.as_of;
 
--- A condition on recent times does not need the lake, even in a generic plan.
+-- A condition on recent times does not need the lake, even in a generic plan.  Nor do the newest rows.
+CREATE INDEX ON events (at);
 PREPARE since (timestamptz) AS SELECT count(*) FROM events WHERE at >= $1;
 SET plan_cache_mode = force_generic_plan;
 EXECUTE since (ago(1000));
@@ -151,6 +152,7 @@ SET plan_cache_mode = force_generic_plan;
 PREPARE since (timestamptz) AS SELECT count(*) FROM events WHERE at >= $1;
 EXECUTE since (ago(30));
 SELECT try('EXECUTE since (ago(1000))') ~ '^ERROR', try('SELECT id FROM events WHERE id = 39') ~ '^ERROR';
+SELECT try('SELECT id FROM parted ORDER BY id LIMIT 2') ~ '^ERROR', try('SELECT id FROM events ORDER BY at DESC LIMIT 2');
 SELECT try('SELECT count(*) FROM events WHERE at > (SELECT ago(30))'),
   try('SELECT count(*) FROM events WHERE at > (SELECT ago(1000))') ~ '^ERROR';
 SELECT try($$SELECT count(*) FROM parted WHERE at BETWEEN now() - interval '9 days' AND now()$$);

@@ -89,7 +89,7 @@ def measure_cold_rows(session, cold):
     schema = f"tiered_{cold}"
     for order in "at", "id":
         compare(session, cold, f"newest 20 by {order}",
-                f"SELECT * FROM events WHERE $1 ORDER BY {order} DESC LIMIT 20", [True] * 20, "<= 3x")
+                f"SELECT * FROM events WHERE amount >= $1 ORDER BY {order} DESC LIMIT 20", [0] * 200, "<= 3x")
     some = range(1, cold, cold // 100)
     update, read = medians(timer(session, schema, "UPDATE events SET amount = 0 WHERE id = $1", some),
                            timer(session, schema, "SELECT * FROM events WHERE id = $1", some))

@@ -197,9 +197,9 @@ find_obstacle(const Mirror *mirror, Relation rel, const List *updated)
 		AttrNumber	attnum = get_attnum(RelationGetRelid(rel), column);
 
 		if (attnum > 0 && is_constrained(mirror, rel, attnum))
-			return
-				psprintf(_("A constraint or a generated column of table \"%s\" depends on column \"%s\"."),
-						 name, column);
+			return psprintf(
+							_("A constraint or a generated column of table \"%s\" depends on column \"%s\"."),
+							name, column);
 	}
 	return NULL;
 }

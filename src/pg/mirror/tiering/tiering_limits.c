@@ -45,9 +45,9 @@ reference_obstacle(const Mirror *mirror, Oid constraint)
 	if (declared_constraint(constraint)->confrelid != mirror->source)
 		return psprintf(_("Foreign key \"%s\" refers to one of its partitions."), name);
 	if (!COMPAT_CHECKS_REFERENCES_BY_QUERY)
-		return
-			psprintf(_("Foreign key \"%s\" refers to it, and this version of PostgreSQL would check that only against the hot rows."),
-					 name);
+		return psprintf(
+						_("Foreign key \"%s\" refers to it, and this version of PostgreSQL would check that only against the hot rows."),
+						name);
 	return NULL;
 }
 
@@ -62,9 +62,9 @@ foreign_key_obstacle(const Mirror *mirror, Oid constraint)
 
 	if (!mirror->is_transparent || declared->conrelid == mirror->source)
 		return NULL;
-	return
-		psprintf(_("Foreign key \"%s\" belongs to one partition, and cannot be enforced on its cold rows."),
-				 NameStr(declared->conname));
+	return psprintf(
+					_("Foreign key \"%s\" belongs to one partition, and cannot be enforced on its cold rows."),
+					NameStr(declared->conname));
 }
 
 /* Returns why an index of a transparent table cannot be enforced on cold rows, or NULL. */
@@ -79,9 +79,9 @@ index_obstacle(const Mirror *mirror, Oid relid, Oid index)
 	foreach_ptr(const ColdKey, key, cold_keys_of(mirror->source, relid))
 	{
 		if (key->index == index && key->parts == NIL)
-			return
-				psprintf(_("Unique index \"%s\" has no column that built-in functions can compute and hash."),
-						 get_rel_name(index));
+			return psprintf(
+							_("Unique index \"%s\" has no column that built-in functions can compute and hash."),
+							get_rel_name(index));
 	}
 	return NULL;
 }

@@ -20,6 +20,7 @@
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/transparent/expand_tables.h"
+#include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/upsert_recall.h"
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
@@ -124,7 +125,10 @@ expand_query(ExpandWalk *walk, Query *query)
 	walk->outer = list_delete_last(walk->outer);
 	walk->tables += own_tables;
 	if (own_tables > 0)
+	{
+		source_limit_add_cutoff(query);
 		replace_read_tables(query);
+	}
 	upsert_recall_add(query);
 	if (walk->tables > 0)
 		walk->result.has_checks |= write_checks_add(query, walk->outer);

@@ -9,8 +9,8 @@
 
 #include "pg/mirror/transparent/row_count.h"
 
-static Node *
-bigint_constant(int64 value)
+Node *
+row_count_constant(int64 value)
 {
 	return (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64), Int64GetDatum(value), false,
 							  FLOAT8PASSBYVAL);
@@ -44,7 +44,7 @@ bigint_extreme(MinMaxOp operation, Node *left, Node *right)
 static Node *
 add_rows(Node *count, Node *more)
 {
-	Node	   *room = bigint_call(F_INT8MI, bigint_constant(PG_INT64_MAX), copyObject(more));
+	Node	   *room = bigint_call(F_INT8MI, row_count_constant(PG_INT64_MAX), copyObject(more));
 
 	return bigint_call(F_INT8PL, bigint_call(F_INT8SMALLER, copyObject(count), room), more);
 }
@@ -56,11 +56,11 @@ row_count_of(const Query *query)
 
 	if (offset == NULL)
 		return copyObject(query->limitCount);
-	return add_rows(query->limitCount, bigint_extreme(IS_GREATEST, offset, bigint_constant(0)));
+	return add_rows(query->limitCount, bigint_extreme(IS_GREATEST, offset, row_count_constant(0)));
 }
 
 Node *
 row_count_plus(Node *count, int64 more)
 {
-	return add_rows(count, bigint_constant(more));
+	return add_rows(count, row_count_constant(more));
 }

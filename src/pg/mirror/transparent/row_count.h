@@ -6,6 +6,8 @@
 
 #include "nodes/parsenodes.h"
 
+extern Node *row_count_constant(int64 value);
+
 /* Returns LIMIT plus OFFSET, for a query that has the former. */
 extern Node *row_count_of(const Query *query);
 

@@ -5,19 +5,144 @@
  * use the index, but its cost includes a sort of the whole mirror, although that scan skips nearly
  * all files under a limit.  So the source's half gets a Limit of its own, and the query sorts those
  * rows together with the mirror's.
+ *
+ * The hot rows usually beat all old ones.  So the query also gets a condition that drops the rows
+ * which sort after enough hot ones.  With it, the scan of the mirror skips its files, or for the
+ * tiering column does not open the lake at all.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_am.h"
+#include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/paths.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
 
+#include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/row_count.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/util/compat.h"
+#include "pg/util/internal_query.h"
+#include "pg/util/system_scan.h"
+
+/* ---- the cutoff ---- */
+
+/* Does a query level only select, sort and limit the rows of one table, by itself? */
+static bool
+is_plain_page(Query *query)
+{
+	QueryTraits traits;
+
+	if (query->commandType != CMD_SELECT || query->sortClause == NIL || query->limitCount == NULL ||
+		list_length(query->rtable) != 1 || query->rowMarks != NIL)
+		return false;
+	if (query->hasAggs || query->hasWindowFuncs || query->hasTargetSRFs || query->hasSubLinks ||
+		query->groupClause != NIL || query->groupingSets != NIL || query->havingQual != NULL ||
+		query->distinctClause != NIL || query->cteList != NIL)
+		return false;
+	traits = query_traits((Node *) query);
+	return !traits.has_effects && !traits.uses_own_level && !traits.uses_outer_level;
+}
+
+/* Does a B-tree index of all rows of a table begin with a column? */
+static bool
+has_index_on(Oid relid, AttrNumber attnum)
+{
+	Relation	rel = table_open(relid, NoLock);
+	bool		is_found = false;
+
+	foreach_oid(oid, RelationGetIndexList(rel))
+	{
+		HeapTuple	row = system_cached_row(INDEXRELID, oid);
+		Form_pg_index index = (Form_pg_index) GETSTRUCT(row);
+		Form_pg_class class = (Form_pg_class) GETSTRUCT(system_cached_row(RELOID, oid));
+
+		is_found |= index->indisvalid && index->indkey.values[0] == attnum &&
+			class->relam == BTREE_AM_OID && heap_attisnull(row, Anum_pg_index_indpred, NULL);
+	}
+	table_close(rel, NoLock);
+	return is_found;
+}
+
+/*
+ * Returns a subquery for the first sort key of the hot row that follows a query's last one.  It is
+ * null if there are too few, or if the limit is.
+ */
+static SubLink *
+select_cutoff(const Query *query, const TargetEntry *key)
+{
+	Query	   *hot = copyObjectImpl(query);
+	TargetEntry *column = copyObjectImpl(key);
+	NullTest   *is_limited = makeNode(NullTest);
+	SubLink    *link = makeNode(SubLink);
+
+	linitial_node(RangeTblEntry, hot->rtable)->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+	column->resno = 1;
+	column->resjunk = false;
+	hot->targetList = list_make1(column);
+	hot->sortClause = list_truncate(hot->sortClause, 1);
+	is_limited->arg = (Expr *) row_count_of(query);
+	is_limited->nulltesttype = IS_NOT_NULL;
+	is_limited->location = link->location = -1;
+	AddQual(hot, (Node *) is_limited);
+	hot->limitOffset = row_count_of(query);
+	hot->limitCount = row_count_constant(1);
+	hot->limitOption = LIMIT_OPTION_COUNT;
+	link->subLinkType = EXPR_SUBLINK;
+	link->subselect = (Node *) hot;
+	return link;
+}
+
+/* Returns an operand as the type that an operator takes, to which it is binary-coercible. */
+static Expr *
+as_operand(Node *value, Oid type)
+{
+	if (IsPolymorphicType(type))
+		type = getBaseType(exprType(value));
+	return (Expr *) applyRelabelType(value, type, -1, exprCollation(value), COERCE_IMPLICIT_CAST, -1,
+									 false);
+}
+
+void
+source_limit_add_cutoff(Query *query)
+{
+	const SortGroupClause *order;
+	const TargetEntry *key;
+	const RangeTblEntry *rte;
+	BooleanTest *may_qualify;
+	Oid			type;
+
+	if (!is_plain_page(query) || tier_union_mirror(rte = linitial(query->rtable)) == NULL)
+		return;
+	order = linitial(query->sortClause);
+	key = get_sortgroupref_tle(order->tleSortGroupRef, query->targetList);
+	if (!IsA(key->expr, Var) || !has_index_on(rte->relid, ((const Var *) key->expr)->varattno))
+		return;
+	op_input_types(order->sortop, &type, &type);
+
+	/* A null on either side keeps the row. */
+	may_qualify = makeNode(BooleanTest);
+	may_qualify->arg = make_opclause(order->sortop, BOOLOID, false,
+									 as_operand((Node *) select_cutoff(query, key), type),
+									 as_operand(copyObjectImpl(key->expr), type), InvalidOid,
+									 exprCollation((Node *) key->expr));
+	may_qualify->booltesttype = IS_NOT_TRUE;
+	may_qualify->location = -1;
+	AddQual(query, (Node *) may_qualify);
+}
+
+/* ---- the path ---- */
 
 /* Is a LIMIT or OFFSET absent, or the same wherever it is evaluated? */
 static bool
@@ -35,8 +160,7 @@ is_only_sorted_and_limited(const PlannerInfo *root, const RelOptInfo *rel)
 	/* The planner leaves limit_tuples negative if anything combines or multiplies rows. */
 	return root->limit_tuples > 0 && root->sort_pathkeys != NIL && query->rowMarks == NIL &&
 		query->limitOption == LIMIT_OPTION_COUNT && bms_equal(rel->relids, root->all_baserels) &&
-		!root->hasPseudoConstantQuals && is_fixed(query->limitCount) &&
-		is_fixed(query->limitOffset);
+		is_fixed(query->limitCount) && is_fixed(query->limitOffset);
 }
 
 /* Returns a path for the first rows of the source's half, or NULL if no index has their order. */
@@ -80,5 +204,8 @@ source_limit_add_path(PlannerInfo *root, RelOptInfo *rel)
 		halves = lappend(halves, path);
 		rows += path->rows;
 	}
+
+	/* Workers would each read a share of all hot rows. */
+	rel->partial_pathlist = NIL;
 	add_path(rel, (Path *) compat_append_path(root, rel, halves, NIL, NIL, NULL, 0, false, rows));
 }

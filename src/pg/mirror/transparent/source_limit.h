@@ -7,6 +7,12 @@
 #include "nodes/pathnodes.h"
 
 /*
+ * If a query level only sorts and limits the rows of a transparent table, which has yet to be
+ * replaced, adds a condition that drops the rows which enough hot ones precede.
+ */
+extern void source_limit_add_cutoff(Query *query);
+
+/*
  * For set_rel_pathlist_hook.  If a relation is the union of a transparent table, and the query only
  * sorts and limits its rows, adds a path that takes just the first rows of the source.
  */
