@@ -12,7 +12,7 @@ import sys
 import time
 
 import differential
-from . import databases, runner
+from . import databases, runner, storm
 from .scripts import Script
 from .transparent import TransparentRunner
 from .transparent_scripts import TransparentScript
@@ -33,7 +33,6 @@ TRANSPARENT_REQUIRED = {
        for level in ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")},
     ("compared lock", "READ COMMITTED"): 2, ("compared as", "tenant"): 40, ("rows", "affected"): 50,
     ("compared after waiting", "pause"): 5, ("compared after waiting", "relation"): 1,
-    ("errors of change", "55000"): 10, ("errors of change", "40001"): 1,
     ("succeeded", "migrate"): 30, ("succeeded", "maintain"): 30, ("succeeded", "stop_tiering"): 2}
 
 
@@ -81,15 +80,21 @@ def run_source(title, source):
     return counts["scripts", "passed"], counts["scripts", "failed"] + shortfalls
 
 
+def run_title(title):
+    if title == "storm":
+        return storm.run_storms(os.environ.get("SEED") or 1, float(os.environ.get("DURATION") or 120) / 6)
+    return run_source(title, SOURCES[title])
+
+
 def chosen_titles():
     if replay := os.environ.get("REPLAY"):
         return ["transparent" if "transparent" in os.path.basename(replay) else "sessions"]
-    return os.environ.get("TESTS", "").split() or list(SOURCES)
+    return os.environ.get("TESTS", "").split() or [*SOURCES, "storm"]
 
 
 def main():
     databases.administer("postgres", "CREATE DATABASE heap")
-    passed, failed = map(sum, zip(*(run_source(title, SOURCES[title]) for title in chosen_titles())))
+    passed, failed = map(sum, zip(*map(run_title, chosen_titles())))
     print(f"{passed} passed, {failed} failed")
     return 1 if failed else 0
 

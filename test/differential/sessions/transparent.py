@@ -6,8 +6,8 @@ The lines are those of runner.py, with three more kinds:
   lock       does the same with a locking clause
   change     an UPDATE, DELETE or MERGE, whose triggers report the rows; see transparent.sql
 
-Each may fail with 40001.  The last two may also be refused because of a cold row, unless their
-condition, which follows in a comment, excludes all of those.
+The condition of the last two follows in a comment.  In READ COMMITTED, 40001 needs one of the
+causes in CONFLICTS.
 """
 import json
 from collections import Counter
@@ -17,11 +17,14 @@ from . import refusals
 from .databases import HERE, require
 from .runner import Runner
 from .scheduler import CANCELED
-from .transparent_scripts import ALL_ROWS, FOREIGN, RECENT
+from .transparent_scripts import ALL_ROWS
 
 COMPARED = ("read", "lock", "change")
 # part of a command -> the kind of tiering that it leaves
 TIERING = {"transparent => true": "transparent", "transparent => false": "opaque", "stop_tiering": "none"}
+# cause of 40001 in READ COMMITTED -> part of its message
+CONFLICTS = {"an UPDATE has changed the partition": "already moved to another partition due to concurrent update",
+             "DDL since the snapshot": "since the snapshot was taken"}
 
 
 def rows_by_table(rows):
@@ -43,11 +46,6 @@ def check_read(rows):
 def reported(session, label):
     prefix = f"NOTICE:  {label} "
     return [json.loads(notice.removeprefix(prefix)) for notice in session.connection.notices if notice.startswith(prefix)]
-
-
-def may_reach_cold_rows(statement):
-    condition = statement.sql.split(" -- ")[1]
-    return condition != RECENT and (statement.session, condition) != ("tenant", FOREIGN)
 
 
 class TransparentRunner(Runner):
@@ -132,11 +130,18 @@ class TransparentRunner(Runner):
 
     def check_error(self, block, statement, result):
         self.counts[f"errors of {statement.kind or 'COMMIT'}", result.state] += 1
-        if result.state in (CANCELED, twins.SERIALIZATION_FAILURE) or refusals.is_expected(statement.kind, result):
+        if result.state == CANCELED or refusals.is_expected(statement.kind, result):
+            return
+        if result.state == twins.SERIALIZATION_FAILURE and self.may_conflict(block, statement, result):
             return
         # Only the mirror of a transparent table passes over hot rows.
         if "still in its source" in result.message and self.tiering != "transparent":
             return
-        is_refused = result.state == "55000" and "cannot change or lock a cold row" in result.message
-        if not (is_refused and statement.kind in ("lock", "change") and may_reach_cold_rows(statement)):
-            raise refusals.unexpected(result, statement.sql)
+        raise refusals.unexpected(result, statement.sql)
+
+    def may_conflict(self, block, statement, result):
+        if block.level != "READ COMMITTED" or statement.kind not in COMPARED or self.tiering != "transparent":
+            return True
+        causes = [cause for cause, text in CONFLICTS.items() if text in result.message]
+        self.counts.update(("40001 in READ COMMITTED", cause) for cause in causes)
+        return bool(causes)

@@ -61,7 +61,7 @@ class TransparentScript:
     # ---- the application ----
 
     def insert(self, name, count):
-        """Most of the rows are late.  No key is used twice, since keys cover only hot rows."""
+        """Most of the rows are late.  No key is used twice; storm.py tests that."""
         rows = []
         for _ in range(count):
             age = self.random.choice(AGES + ["NULL"] * (self.layout == "plain"))
