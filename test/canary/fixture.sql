@@ -90,6 +90,15 @@ ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 CREATE TABLE spanning (:columns, PRIMARY KEY (d, e, r, id));
 CREATE POLICY p ON spanning USING (id > hit('policy') AND o <= 'b');
 ALTER TABLE spanning ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+-- The keys of these transparent tables have expressions, and cover their cold rows.
+CREATE TABLE spanning_parent (:columns, PRIMARY KEY (id), UNIQUE (d, o, id) DEFERRABLE);
+CREATE UNIQUE INDEX by_expression ON spanning_parent (at, (id + hit('unique_index')), o)
+  WHERE id > hit('unique_predicate');
+CREATE TABLE spanning_child (id int PRIMARY KEY, at date, parent dom CHECK (parent > hit('check')));
+CREATE INDEX ON spanning_child ((id + hit('index')));
+-- PostgreSQL 19 cannot check a reference to a cold row.
+SELECT CASE WHEN :SERVER_VERSION_NUM < 190000 THEN 'spanning_parent' ELSE 'secured' END AS referenced \gset
+ALTER TABLE spanning_child ADD FOREIGN KEY (parent) REFERENCES :referenced ON DELETE CASCADE ON UPDATE CASCADE;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
 CREATE TABLE typed (:columns, PRIMARY KEY (d, e, r, id), UNIQUE (o, a, p, id));
 -- A mirror cannot use this key, because its readers would run the functions of the operator class.
@@ -163,14 +172,16 @@ END $$;
 CREATE FUNCTION as_author(command text) RETURNS void SECURITY DEFINER LANGUAGE plpgsql
   AS 'BEGIN EXECUTE command; END';
 CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored',
-  'spanning');
+  'spanning', 'spanning_parent');
+INSERT INTO spanning_child SELECT id, at, id FROM :referenced;
 SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part', 'lake_enums')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);
 INSERT INTO shared VALUES (1, '2000-01-01');
 
 SELECT format(CASE WHEN :lake THEN $$SELECT lake.mirror(%L, 'lake')$$
               ELSE 'CREATE VIEW %1$s_lake AS TABLE %1$s' END, name)
-FROM unnest('{plain, keyless, secured, typed, graded, parted, tiered, shared, spanning}'::text[]) name \gexec
+FROM unnest('{plain, keyless, secured, typed, graded, parted, tiered, shared, spanning,
+  spanning_parent, spanning_child}'::text[]) name \gexec
 
 SELECT format($$CREATE TRIGGER on_row BEFORE INSERT OR UPDATE OR DELETE ON %1$s
     FOR EACH ROW EXECUTE FUNCTION on_row();
@@ -211,6 +222,7 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   SELECT lake.set_tiering('tiered', 'at', transparent => false), lake.set_tiering('shared', 'at', transparent => false),
     lake.set_tiering('typed', 'at', '1 year', transparent => false), lake.set_tiering('spanning', 'at', '1 year', transparent => true),
     lake.mirror('late', 'lake'), lake.set_tiering('late', 'at', '1 year', transparent => false);
+  SELECT lake.set_tiering('spanning_parent', 'at', '1 year'), lake.set_tiering('spanning_child', 'at', '1 year');
   CALL lake.refresh_mirrors();
   SELECT lake.create_branch(rel, 'b'), lake.create_tag(rel, 't'),
     lake.set_properties(rel, '{"write.wap.enabled": "true"}')

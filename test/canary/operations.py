@@ -19,7 +19,7 @@ MAINTAINER = ("maintainer", f"{SUPERUSER} as maintainer")
 SAME = "{sql}"
 # Unlike the mirrors, the views that stand for them would block DDL.
 DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
-      "shared_lake, spanning_lake; {sql}"
+      "shared_lake, spanning_lake, spanning_parent_lake, spanning_child_lake; {sql}"
 READ = "TABLE {t}"
 WRITE = "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
 
@@ -395,7 +395,7 @@ CLONES = each("origin.changed supplied lake_part typed_lake like_lake", [
 # The planner loads the CHECK constraints of each table in a UNION ALL.
 AS_UNION = "{sql}; SELECT FROM (TABLE {t} UNION ALL TABLE {t}) u WHERE id > 0"
 
-# Rows with the grade "b" are hot.  The DELETE without a condition finds a cold one.
+# Rows with the grade "b" are hot.  A statement without a condition recalls the others.
 TRANSPARENT = each("spanning", [
     "TABLE {t}",
     "SELECT to_jsonb(s) FROM {t} s JOIN typed USING (d, e)",
@@ -405,7 +405,7 @@ TRANSPARENT = each("spanning", [
     "CALL add_rows('{t}'); UPDATE {t} SET v = 1 WHERE o = 'b'; DELETE FROM {t} WHERE at = current_date",
     "SELECT FROM {t} ORDER BY o DESC LIMIT 1 FOR UPDATE",
     "MERGE INTO {t} t USING (SELECT) s ON t.o = 'b' WHEN MATCHED THEN UPDATE SET v = 1",
-    "DO $$BEGIN DELETE FROM {t}; EXCEPTION WHEN object_not_in_prerequisite_state THEN END$$",
+    "DELETE FROM {t}",
 ], AS_UNION, EVERYONE) + each("spanning", [
     "ALTER TABLE {t} ADD n dom",
     "ALTER TABLE {t} OWNER TO heir",
@@ -413,7 +413,32 @@ TRANSPARENT = each("spanning", [
 ], DDL) + each("spanning", calls(
     "set_tiering('{t}', transparent => false)",
     "stop_tiering('{t}')",
-)) + each("typed", calls("set_tiering('{t}', transparent => true)"))
+)) + each("typed", calls("set_tiering('{t}', transparent => true)")) + each(
+    "spanning spanning_parent typed", calls("tier_counts('{t}')"), AS_UNION.replace("{sql}", READ), EVERYONE)
+
+# A recall is an insertion into the indexes, by the role that locks the row.  For a foreign key's
+# check, that is the owner.
+RECALLS = AS_UNION + "; CALL add_rows('spanning_parent')"
+RECALLS_PARENT = AS_UNION + "; " + as_author("CALL add_rows('spanning_parent')")
+# These are the columns of a new row that has the keys of a cold one.
+DUPLICATE = "(id, at, o) SELECT id, at, o FROM {t} WHERE o = 'a'"
+COLD_KEYS = each("spanning_parent", [
+    "UPDATE {t} SET id = id + 5000",
+    "DELETE FROM {t}",
+    "SELECT FROM {t} FOR SHARE",
+    f"INSERT INTO {{t}} {DUPLICATE} ON CONFLICT (id) DO UPDATE SET v = 1",
+    f"INSERT INTO {{t}} {DUPLICATE} ON CONFLICT ON CONSTRAINT {{t}}_pkey DO NOTHING",
+    f"DO $$BEGIN INSERT INTO {{t}} {DUPLICATE}; EXCEPTION WHEN unique_violation THEN END$$",
+    "INSERT INTO {t} (id, at, o) VALUES (5000, '2000-01-01', 'a')",
+], RECALLS, EVERYONE) + each("spanning_child", [
+    "INSERT INTO {t} SELECT id + 5000, at, parent FROM {t}",
+    "UPDATE {t} SET parent = (SELECT min(parent) FROM {t})",
+], RECALLS_PARENT, EVERYONE) + once([
+    "CREATE UNIQUE INDEX ON spanning_parent (id, (v + hit('new_index')), o) WHERE v >= hit('new_predicate')",
+    "ALTER TABLE spanning_parent ADD CHECK (id > hit('new_check'))",
+], DDL) + each("spanning_child", [
+    "ALTER TABLE {t} ADD COLUMN n int, ADD FOREIGN KEY (n) REFERENCES secured",
+], AS_UNION)
 
 # The table "engine" stands for another engine, which knows nothing of the author's domains.  The
 # author may map it once the session's superuser has allowed that.
@@ -453,7 +478,8 @@ FOLLOWING = once([OTHER_ENGINE + sql for sql in (
     "DROP TYPE doomed.state; DROP SCHEMA doomed",
 )], None, [SUPERUSER])
 
-ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT + FOLLOWING
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT + \
+    COLD_KEYS + FOLLOWING
 
 # These must use parallel workers, as each of their roles.
 WITH_WORKERS = once([

@@ -11,12 +11,14 @@
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "replication/walsender.h"
 #include "utils/syscache.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/transparent/expand_tables.h"
@@ -183,6 +185,18 @@ adjust_server_entry(RangeTblEntry *rte, const char *text)
 		rte->inh = true;
 }
 
+/*
+ * Is this a dump's validation of a foreign key that may refer to cold rows?  The dump has yet to
+ * grant the use of their server.  Like its other constraints, the key is trusted for those rows.
+ */
+static bool
+restores_reference(const RangeTblEntry *rte, const Mirror *mirror, const char *text)
+{
+	return mirror->phase == MIRROR_RESTORED && validates_reference(text) &&
+		strcmp(rte->eref->aliasname, "pk") == 0 && session_restores_dump() &&
+		mirror_has_cold_rows(mirror);
+}
+
 Expansion
 expand_transparent_tables(Query *statement, const char *text)
 {
@@ -192,8 +206,15 @@ expand_transparent_tables(Query *statement, const char *text)
 		return (Expansion) {.is_skipped = true};
 	foreach_node(RangeTblEntry, rte, statement->rtable)
 	{
-		if (text != NULL && rte->rtekind == RTE_RELATION && rte->enrname == NULL &&
-			transparent_mirror(rte->relid) != NULL)
+		bool		is_table = text != NULL && rte->rtekind == RTE_RELATION && rte->enrname == NULL;
+		const Mirror *mirror = is_table ? transparent_mirror(rte->relid) : NULL;
+
+		if (mirror != NULL && restores_reference(rte, mirror, text))
+		{
+			rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+			statement->jointree->quals = makeBoolConst(false, false);
+		}
+		else if (mirror != NULL)
 			adjust_server_entry(rte, text);
 	}
 	expand_node((Node *) statement, &walk);
