@@ -171,7 +171,11 @@ UPDATE events SET code = 'c39' WHERE id = 1;
 CREATE UNIQUE INDEX ON events (code);
 CREATE UNIQUE INDEX CONCURRENTLY events_code ON events (upper(code));
 SELECT indisvalid FROM pg_index WHERE indexrelid = 'events_code'::regclass;
+REINDEX INDEX CONCURRENTLY events_code;
+REINDEX TABLE events;
+REINDEX TABLE users;
 DROP INDEX events_code;
+REINDEX TABLE events;
 ALTER TABLE events ADD UNIQUE (code, state), ADD UNIQUE NULLS NOT DISTINCT (amount);
 CREATE UNIQUE INDEX ON events (code) WHERE id > 1;
 CREATE UNIQUE INDEX ON parted_old (tenant);
@@ -219,6 +223,13 @@ CALL lake.refresh_mirrors('long');
 INSERT INTO long VALUES (4, ago(200), 'new'), (3, ago(200), 'new');
 INSERT INTO long VALUES (4, ago(200), 'new');
 SELECT id, length(body) FROM long ORDER BY id;
+
+-- A new constraint of a domain is verified on the cold rows.
+CREATE DOMAIN rating AS int;
+ALTER TABLE long ADD rating rating DEFAULT 5;
+CALL lake.refresh_mirrors('long');
+ALTER DOMAIN rating ADD CHECK (VALUE < 5);
+ALTER DOMAIN rating ADD CHECK (VALUE <= 5);
 
 -- The summary has many pages, and gets more rows later.
 CREATE TABLE many (id uuid PRIMARY KEY, at date);

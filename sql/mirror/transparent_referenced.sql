@@ -23,6 +23,10 @@ SELECT try('DELETE FROM parted WHERE id = 37 RETURNING id'), try('UPDATE events 
 DELETE FROM events WHERE id = 37;
 SELECT event FROM notes;
 
+-- A referenced column can be converted, if the rows that refer to it still match.
+ALTER TABLE events ALTER id TYPE bigint USING id + 100;
+ALTER TABLE events ALTER id TYPE bigint;
+
 -- A cascade follows a chain of cold rows, and no row can refer to one that it has deleted.
 CREATE TABLE posts (id int PRIMARY KEY, at date, parent int REFERENCES posts ON DELETE CASCADE, quoted int REFERENCES posts);
 INSERT INTO posts SELECT i, ago(200 - i * 10), nullif(i - 1, 0) FROM generate_series(1, 15) i;
@@ -31,6 +35,7 @@ SELECT FROM lake.mirror('posts', 'transparent_referenced') m, lake.set_tiering(m
 CALL lake.refresh_mirrors('posts');
 SELECT try('DELETE FROM posts WHERE id = 3 RETURNING id'),
   try('WITH d AS (DELETE FROM posts WHERE id = 20) INSERT INTO posts VALUES (30, now(), 20) RETURNING id');
+ALTER TABLE posts ALTER id TYPE bigint, ALTER parent TYPE bigint;
 DELETE FROM posts WHERE id = 5;
 SELECT array_agg(id ORDER BY id) FROM posts;
 SELECT lake.stop_tiering('posts') >= 0;

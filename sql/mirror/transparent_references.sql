@@ -44,6 +44,14 @@ ALTER TABLE events ADD FOREIGN KEY (amount) REFERENCES prices;
 ALTER TABLE parted ADD FOREIGN KEY (amount) REFERENCES prices;
 ALTER TABLE events ADD CONSTRAINT price FOREIGN KEY (amount) REFERENCES prices NOT VALID;
 ALTER TABLE events VALIDATE CONSTRAINT price;
+
+-- So is one whose referenced column is converted.
+ALTER TABLE tenants ALTER id TYPE bigint;
+BEGIN;
+DELETE FROM events WHERE tenant = 2 AND id <= 20;
+DELETE FROM parted WHERE tenant = 2 AND id <= 20;
+ALTER TABLE tenants ALTER id TYPE int USING CASE id WHEN 2 THEN 20 ELSE id END;
+ROLLBACK;
 ALTER TABLE events ADD owner int DEFAULT 1 REFERENCES tenants;
 ALTER TABLE parted_old ADD FOREIGN KEY (tenant) REFERENCES tenants;
 

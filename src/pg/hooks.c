@@ -51,6 +51,7 @@
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
@@ -516,6 +517,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		lock_order_prepare(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, CopyStmt))
 		cold_columns_start_copy((CopyStmt *) statement->utilityStmt);
+	if (IsA(statement->utilityStmt, ReindexStmt) && transparency_is_in_use())
+		tiering_check_reindex((ReindexStmt *) statement->utilityStmt);
 	if (IsA(statement->utilityStmt, TruncateStmt))
 		before_drop_note_change(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, ExplainStmt))

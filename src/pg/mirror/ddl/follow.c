@@ -249,6 +249,18 @@ check_tables_left(const Command *command)
 	}
 }
 
+static void
+domain_changed(const AlterDomainStmt *statement)
+{
+	Oid			domain = constrained_domain(statement);
+
+	if (!OidIsValid(domain) ||
+		(statement->def != NULL && castNode(Constraint, statement->def)->skip_validation))
+		return;
+	foreach_oid(relid, type_users(domain))
+		cold_constraints_verify_domain(relid, domain);
+}
+
 /*
  * Updates the mirrors that a command has affected, at the event sql_drop or ddl_command_end.
  *
@@ -258,6 +270,8 @@ check_tables_left(const Command *command)
  * - ATTACH and DETACH PARTITION move rows into or out of a source.
  *
  * - ALTER TYPE of an enum changes stored values if it renames a label, but not if it adds one.
+ *
+ * - ALTER DOMAIN can add a constraint, which the cold rows must satisfy.
  *
  * - Any other command is followed by its objects, at both events.
  */
@@ -271,6 +285,8 @@ after_command(const Command *command)
 		check_tables_left(command);
 	else if (partition_clause(statement) != NULL)
 		partitions_changed(command);
+	else if (IsA(statement, AlterDomainStmt))
+		domain_changed((const AlterDomainStmt *) statement);
 	else if (IsA(statement, AlterEnumStmt))
 	{
 		bool		renames_label = ((const AlterEnumStmt *) statement)->oldVal != NULL;

@@ -5,7 +5,9 @@
 
 #include "access/htup_details.h"
 #include "access/relation.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_constraint.h"
+#include "commands/defrem.h"
 #include "commands/trigger.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -15,6 +17,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/tiering/tiering_limits.h"
+#include "pg/mirror/transparency.h"
 #include "pg/util/compat_heap.h"
 #include "pg/util/system_scan.h"
 
@@ -183,4 +186,52 @@ tiering_check_new_constraints(Oid relid, Snapshot before)
 		}
 	}
 	relation_close(rel, AccessShareLock);
+}
+
+/* Does a REINDEX command rebuild an invalid index of a table? */
+static bool
+rebuilds_invalid_index(const ReindexStmt *command, Oid relid, Oid index)
+{
+	bool		is_index = command->kind == REINDEX_OBJECT_INDEX;
+	Oid			named;
+
+	foreach_node(DefElem, option, command->params)
+	{
+		if (!is_index && strcmp(option->defname, "concurrently") == 0 && defGetBoolean(option))
+			return false;
+	}
+	if (command->kind == REINDEX_OBJECT_SCHEMA)
+		return get_namespace_oid(command->name, true) == get_rel_namespace(relid);
+	if (command->relation == NULL)
+		return command->kind == REINDEX_OBJECT_DATABASE;
+	named = RangeVarGetRelid(command->relation, NoLock, true);
+	for (Oid oid = is_index ? index : relid; OidIsValid(oid); oid = relation_partition_parent(oid))
+	{
+		if (oid == named)
+			return true;
+	}
+	return false;
+}
+
+void
+tiering_check_reindex(const ReindexStmt *command)
+{
+	SysScanDesc scan = system_scan_all(IndexRelationId, NULL);
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Form_pg_index form = (Form_pg_index) GETSTRUCT(row);
+
+		if (form->indisunique && !form->indisvalid &&
+			get_rel_relkind(form->indexrelid) == RELKIND_INDEX &&
+			transparent_mirror_containing(form->indrelid) != NULL &&
+			rebuilds_invalid_index(command, form->indrelid, form->indexrelid))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot rebuild invalid unique index \"%s\" of tiered table \"%s\"",
+						   get_rel_name(form->indexrelid), get_rel_name(form->indrelid)),
+					errdetail("REINDEX would not verify it on the cold rows."),
+					errhint("Drop the index, and create it again."));
+	}
 }

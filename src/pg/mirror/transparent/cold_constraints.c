@@ -13,6 +13,8 @@
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
 #include "commands/trigger.h"
 #include "executor/executor.h"
 #include "nodes/makefuncs.h"
@@ -238,10 +240,11 @@ verify_check(const Verification *self, HeapTuple constraint)
 				errtableconstraint(self->rel, name));
 }
 
-/* Runs the server's own query for a new foreign key, but on all rows of the table. */
+/* Runs the server's own query for a new foreign key, but on all rows of both tables. */
 static void
-verify_reference(const Verification *self, Form_pg_constraint constraint)
+verify_reference(Form_pg_constraint constraint)
 {
+	Relation	rel = table_open(constraint->conrelid, AccessShareLock);
 	Relation	referenced = table_open(constraint->confrelid, RowShareLock);
 	Trigger		trigger = {
 		.tgname = NameStr(constraint->conname),
@@ -256,7 +259,7 @@ verify_reference(const Verification *self, Form_pg_constraint constraint)
 	PG_TRY();
 	{
 		is_verifying_reference = true;
-		is_verified = RI_Initial_Check(&trigger, self->rel, referenced);
+		is_verified = RI_Initial_Check(&trigger, rel, referenced);
 	}
 	PG_FINALLY();
 	{
@@ -267,10 +270,52 @@ verify_reference(const Verification *self, Form_pg_constraint constraint)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("cannot verify foreign key \"%s\" on the cold rows of table \"%s\"",
-					   trigger.tgname, RelationGetRelationName(self->rel)),
+					   trigger.tgname, RelationGetRelationName(rel)),
 				errhint("Run the command as a role that can read all rows of table \"%s\".",
 						RelationGetRelationName(referenced)));
 	table_close(referenced, NoLock);
+	table_close(rel, NoLock);
+}
+
+/* Returns the mirror of a transparent table or of its partition, if it may have cold rows. */
+static Mirror *
+mirror_to_verify(Oid relid)
+{
+	Mirror	   *mirror = transparent_mirror_containing(relid);
+
+	if (mirror == NULL || mirror->phase != MIRROR_TIERED || !mirror_has_cold_rows(mirror))
+		return NULL;
+	return mirror;
+}
+
+/*
+ * Verifies the foreign keys that other tables have gained on a table since a snapshot.  ALTER
+ * COLUMN TYPE creates those again, and the command does not report their tables.
+ */
+static void
+verify_referrers(Oid relid, Snapshot before)
+{
+	SysScanDesc scan = system_scan(TriggerRelationId, TriggerRelidNameIndexId,
+								   Anum_pg_trigger_tgrelid, relid, NULL);
+	List	   *constraints = NIL;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
+
+		if (RI_FKey_trigger_type(trigger->tgfoid) == RI_TRIGGER_PK)
+			constraints = list_append_unique_oid(constraints, trigger->tgconstraint);
+	}
+	foreach_oid(oid, constraints)
+	{
+		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(system_cached_row(CONSTROID, oid));
+
+		if (form->convalidated && !OidIsValid(form->conparentid) && form->conrelid != relid &&
+			system_row(ConstraintRelationId, ConstraintOidIndexId, oid, before) == NULL &&
+			(mirror_to_verify(relid) != NULL || mirror_to_verify(form->conrelid) != NULL))
+			verify_reference(form);
+	}
 }
 
 /* Returns copies of the rows of the table's own constraints that are valid since a snapshot. */
@@ -300,10 +345,11 @@ new_constraints(Oid relid, Snapshot before)
 void
 cold_constraints_verify(Oid relid, Snapshot before)
 {
-	Verification self = {.mirror = transparent_mirror_containing(relid)};
+	Verification self = {.mirror = mirror_to_verify(relid)};
 
-	if (self.mirror == NULL || self.mirror->phase != MIRROR_TIERED ||
-		!mirror_has_cold_rows(self.mirror))
+	if (before != NULL && transparency_is_in_use())
+		verify_referrers(relid, before);
+	if (self.mirror == NULL)
 		return;
 	self.source = table_open(self.mirror->source, AccessShareLock);
 	self.rel = table_open(relid, AccessShareLock);
@@ -317,9 +363,51 @@ cold_constraints_verify(Oid relid, Snapshot before)
 		if (form->contype == CONSTRAINT_CHECK)
 			verify_check(&self, row);
 		else if (form->contype == CONSTRAINT_FOREIGN && self.rel == self.source)
-			verify_reference(&self, form);
+			verify_reference(form);
 	}
 	table_close(self.rel, NoLock);
+	table_close(self.source, NoLock);
+}
+
+/* Returns an expression for each column of a table that is based on a domain, which checks it. */
+static List *
+domain_checks(Relation rel, Oid domain)
+{
+	List	   *checks = NIL;
+
+	for (int i = 0; i < RelationGetDescr(rel)->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+		Oid			type = column->atttypid;
+		Var		   *value = makeVar(1, i + 1, type, column->atttypmod, column->attcollation, 0);
+		CoerceToDomain *check = makeNode(CoerceToDomain);
+
+		while (OidIsValid(type) && type != domain)
+			type = ((Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type)))->typbasetype;
+		if (type != domain)
+			continue;
+		check->arg = (Expr *) value;
+		check->resulttype = domain;
+		check->resulttypmod = -1;
+		check->resultcollid = column->attcollation;
+		check->location = -1;
+		checks = lappend(checks, check);
+	}
+	return checks;
+}
+
+void
+cold_constraints_verify_domain(Oid relid, Oid domain)
+{
+	Verification self = {.mirror = mirror_to_verify(relid)};
+	List	   *checks;
+
+	if (self.mirror == NULL || self.mirror->source != relid)
+		return;
+	self.source = self.rel = table_open(relid, ShareLock);
+	checks = domain_checks(self.source, domain);
+	if (checks != NIL)
+		(void) run_query(&self, select_rows(&self, checks, NIL), NULL, NULL);
 	table_close(self.source, NoLock);
 }
 

@@ -8,6 +8,7 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "miscadmin.h"
@@ -16,6 +17,8 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "replication/walsender.h"
+#include "storage/lmgr.h"
+#include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/catalog/catalog_identity.h"
@@ -185,16 +188,40 @@ adjust_server_entry(RangeTblEntry *rte, const char *text)
 		rte->inh = true;
 }
 
+/* Is ALTER TABLE changing the columns of a source, which its mirror has yet to follow? */
+static bool
+is_being_altered(const Mirror *mirror)
+{
+	Relation	source = table_open(mirror->source, NoLock);
+	bool		differs = false;
+
+	foreach_node(String, name, mirror_columns(mirror->source))
+	{
+		Oid			type = get_atttype(mirror->source, get_attnum(mirror->source, name->sval));
+
+		differs |= getBaseType(type) !=
+			get_atttype(mirror->target, get_attnum(mirror->target, name->sval));
+	}
+	differs &= CheckRelationLockedByMe(source, AccessExclusiveLock, false);
+	table_close(source, NoLock);
+	return differs;
+}
+
 /*
- * Is this a dump's validation of a foreign key that may refer to cold rows?  The dump has yet to
- * grant the use of their server.  Like its other constraints, the key is trusted for those rows.
+ * Does a query validate a foreign key to cold rows that cannot be read yet?
+ *
+ * After ALTER TABLE, cold_constraints.c repeats the query.  A dump has yet to grant the use of the
+ * server.  Like its other constraints, the key is trusted then.
  */
 static bool
-restores_reference(const RangeTblEntry *rte, const Mirror *mirror, const char *text)
+validates_too_early(const RangeTblEntry *rte, const Mirror *mirror, const char *text)
 {
-	return mirror->phase == MIRROR_RESTORED && validates_reference(text) &&
-		strcmp(rte->eref->aliasname, "pk") == 0 && session_restores_dump() &&
-		mirror_has_cold_rows(mirror);
+	if (!validates_reference(text) || strcmp(rte->eref->aliasname, "pk") != 0 ||
+		cold_constraints_are_being_verified())
+		return false;
+	if (mirror->phase == MIRROR_RESTORED)
+		return session_restores_dump();
+	return mirror->phase == MIRROR_TIERED && is_being_altered(mirror);
 }
 
 Expansion
@@ -209,10 +236,12 @@ expand_transparent_tables(Query *statement, const char *text)
 		bool		is_table = text != NULL && rte->rtekind == RTE_RELATION && rte->enrname == NULL;
 		const Mirror *mirror = is_table ? transparent_mirror(rte->relid) : NULL;
 
-		if (mirror != NULL && restores_reference(rte, mirror, text))
+		if (mirror != NULL && validates_too_early(rte, mirror, text))
 		{
+			/* Without cold rows, the heap has all that the query needs. */
 			rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
-			statement->jointree->quals = makeBoolConst(false, false);
+			if (mirror_has_cold_rows(mirror))
+				statement->jointree->quals = makeBoolConst(false, false);
 		}
 		else if (mirror != NULL)
 			adjust_server_entry(rte, text);
