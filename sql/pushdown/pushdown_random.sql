@@ -46,7 +46,8 @@ BEGIN
         END IF;
         RETURN format('%s BETWEEN %s AND %s', c, literal(c), literal(c));
     ELSE
-        RETURN format('%s %s %s', c, pick('=', '<>', '<', '<=', '>', '>='),
+        RETURN format(pick('%s %s %s', '%s %s %s', '(%s %s %s) IS NOT TRUE'),
+            c, pick('=', '<>', '<', '<=', '>', '>='),
             literal(c));
     END CASE;
 END $$;
@@ -94,6 +95,8 @@ BEGIN
     END LOOP;
     RETURN true;
 END $$;
-SELECT count(*) FROM generate_series(1, 100) n WHERE NOT is_pushed(condition(n % 4));
+SELECT count(*) FROM generate_series(1, 100) n
+WHERE NOT is_pushed(replace(condition(n % 4), ' IS NOT TRUE', ''));
+SELECT is_pushed('(i < 5) IS NOT TRUE');
 SET client_min_messages = warning;
 DROP SCHEMA pushdown_random CASCADE;

@@ -159,9 +159,12 @@ push_operator(const PushScope *scope, OpExpr *expr, bool negate, Predicate **res
 	return push_lower_like(scope, comparison, result);
 }
 
-/* Translates "operand IS DISTINCT FROM literal", whose node has the operator "=". */
+/*
+ * Translates "(operand op literal) IS NOT TRUE".  "operand IS DISTINCT FROM literal" is the same
+ * with the operator "=", except if both are null.
+ */
 static PushResult
-push_distinct(const PushScope *scope, DistinctExpr *expr, bool negate, Predicate **result)
+push_not_true(const PushScope *scope, OpExpr *expr, bool negate, Predicate **result)
 {
 	bool		is_commuted = push_is_literal(scope, linitial(expr->args));
 	const LakeField *field = column_operand_null_field(scope->relation, scope->varno,
@@ -176,8 +179,10 @@ push_distinct(const PushScope *scope, DistinctExpr *expr, bool negate, Predicate
 		return status;
 	if (!push_evaluate(scope, list_nth(expr->args, is_commuted ? 0 : 1), &literal))
 		return PUSH_LATER;
-	if (literal.isnull)
+	if (literal.isnull && IsA(expr, DistinctExpr))
 		*result = push_leaf(scope, negate ? PREDICATE_IS_NULL : PREDICATE_NOT_NULL, field, NULL, 0);
+	else if (literal.isnull)
+		*result = push_leaf(scope, negate ? PREDICATE_FALSE : PREDICATE_TRUE, field, NULL, 0);
 	else if (!negate)
 		*result = push_combine(scope, PREDICATE_OR, *result,
 							   push_leaf(scope, PREDICATE_IS_NULL, field, NULL, 0));
@@ -231,15 +236,21 @@ push_boolean(const PushScope *scope, const LakeField *field, bool wanted,
 	return PUSH_DONE;
 }
 
-/* Translates "column IS [NOT] TRUE", and likewise FALSE and UNKNOWN. */
+/* Translates "column IS [NOT] TRUE", likewise FALSE and UNKNOWN, or "comparison IS NOT TRUE". */
 static PushResult
 push_boolean_test(const PushScope *scope, BooleanTest *test, bool negate,
 				  Predicate **result)
 {
+	OpExpr	   *comparison = (OpExpr *) test->arg;
 	Operand		operand;
 
 	if (!match_operand(scope, (Node *) test->arg, &operand))
-		return PUSH_NO;
+	{
+		if (test->booltesttype != IS_NOT_TRUE || !is_opclause(comparison) ||
+			list_length(comparison->args) != 2)
+			return PUSH_NO;
+		return push_not_true(scope, comparison, negate, result);
+	}
 	switch (test->booltesttype)
 	{
 		case IS_TRUE:
@@ -349,7 +360,7 @@ push_condition(const PushScope *scope, Expr *expr, bool negate,
 				return PUSH_NO;
 			return push_operator(scope, (OpExpr *) expr, negate, result);
 		case T_DistinctExpr:
-			return push_distinct(scope, (DistinctExpr *) expr, negate, result);
+			return push_not_true(scope, (DistinctExpr *) expr, negate, result);
 		case T_ScalarArrayOpExpr:
 			return push_array(scope, (ScalarArrayOpExpr *) expr, negate,
 							  result);
