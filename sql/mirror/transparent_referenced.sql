@@ -23,6 +23,17 @@ SELECT try('DELETE FROM parted WHERE id = 37 RETURNING id'), try('UPDATE events 
 DELETE FROM events WHERE id = 37;
 SELECT event FROM notes;
 
+-- A deleted key can be given to another row, and a recall that was rolled back leaves the row cold.
+BEGIN;
+SAVEPOINT before;
+DELETE FROM events WHERE id = 36;
+SELECT try('INSERT INTO notes VALUES (36) RETURNING event');
+ROLLBACK TO before;
+INSERT INTO notes VALUES (36);
+WITH gone AS (DELETE FROM parted WHERE id = 38 RETURNING *) INSERT INTO parted TABLE gone;
+SELECT try('DELETE FROM parted WHERE id = 38 RETURNING id');
+ROLLBACK;
+
 -- A referenced column can be converted, if the rows that refer to it still match.
 ALTER TABLE events ALTER id TYPE bigint USING id + 100;
 ALTER TABLE events ALTER id TYPE bigint;

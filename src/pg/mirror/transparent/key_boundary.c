@@ -8,16 +8,23 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/relscan.h"
+#include "access/table.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteManip.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "pg/mirror/cold/cold_keys.h"
 #include "pg/mirror/cold/key_summary.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/key_boundary.h"
 #include "pg/mirror/transparent/query_traits.h"
@@ -165,11 +172,11 @@ key_boundary_expression(const Mirror *mirror, const Query *query, Index rtindex)
 
 /* ---- execution ---- */
 
-/* Returns the key of a source that has a signature, or NULL. */
+/* Returns the key of a source, or of one of its partitions, that has a signature, or NULL. */
 static const ColdKey *
-find_key(Oid source, int64 signature)
+find_key(Oid source, Oid relid, int64 signature)
 {
-	foreach_ptr(const ColdKey, key, cold_keys_of(source, source))
+	foreach_ptr(const ColdKey, key, cold_keys_of(source, relid))
 	{
 		if (key->signature == signature)
 			return key;
@@ -177,11 +184,86 @@ find_key(Oid source, int64 signature)
 	return NULL;
 }
 
+/* Does a unique index consist of plain columns, which are the parts of its key with these types? */
+static bool
+is_searchable(Relation index, const ColdKey *key, const Oid *types)
+{
+	if (list_length(key->parts) != IndexRelationGetNumberOfKeyAttributes(index))
+		return false;
+	foreach_ptr(const KeyPart, part, key->parts)
+	{
+		int			i = foreach_current_index(part);
+
+		if (index->rd_index->indkey.values[i] == 0 || getBaseType(types[i]) != part->type ||
+			get_op_opfamily_strategy(part->equality, index->rd_opfamily[i]) != BTEqualStrategyNumber)
+			return false;
+	}
+	return true;
+}
+
+/* Does an index lead from these values to a row that this transaction has recalled? */
+static bool
+has_recalled_row(Relation table, Relation index, const ColdKey *key, const KeyValues *values)
+{
+	ScanKeyData tests[INDEX_MAX_KEYS];
+	SysScanDesc scan;
+	bool		is_found = false;
+
+	foreach_ptr(const KeyPart, part, key->parts)
+	{
+		int			i = foreach_current_index(part);
+
+		ScanKeyEntryInitialize(&tests[i], 0, index->rd_index->indkey.values[i],
+							   BTEqualStrategyNumber, InvalidOid, index->rd_indcollation[i],
+							   get_opcode(part->equality), values->values[i]);
+	}
+	scan = systable_beginscan(table, RelationGetRelid(index), true, SnapshotAny,
+							  list_length(key->parts), tests);
+	while (!is_found && systable_getnext(scan) != NULL)
+		is_found = write_statement_has_recalled(scan->slot);
+	systable_endscan(scan);
+	return is_found;
+}
+
+/*
+ * Has this transaction recalled the row with a unique key?  No old row has that key then.
+ *
+ * For each deleted or changed key that a foreign key refers to, the server looks for another row
+ * with it.  The summary still has the keys of recalled rows, so each would be sought in the lake.
+ */
+static bool
+was_recalled(const Mirror *mirror, const ColdKey *unique, const KeyValues *values, const Oid *types)
+{
+	bool		is_found = false;
+
+	if (!write_statement_any_recalled() || !OidIsValid(unique->index) || unique->is_deferrable)
+		return false;
+	foreach_oid(relid, mirror_source_tables(mirror->source, AccessShareLock))
+	{
+		const ColdKey *key = find_key(mirror->source, relid, unique->signature);
+		Relation	table;
+		Relation	index;
+
+		if (get_rel_relkind(relid) != RELKIND_RELATION || key == NULL || !OidIsValid(key->index))
+			continue;
+		table = table_open(relid, NoLock);
+		index = index_open(key->index, AccessShareLock);
+		is_found = index->rd_index->indisvalid && is_searchable(index, key, types) &&
+			has_recalled_row(table, index, key, values);
+		index_close(index, NoLock);
+		table_close(table, NoLock);
+		if (is_found)
+			break;
+	}
+	return is_found;
+}
+
 /* Might an old row have the key in the arguments? */
 static bool
 may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
 {
-	const ColdKey *key = find_key(mirror->source, PG_GETARG_INT64(ARG_SIGNATURE));
+	const ColdKey *key = find_key(mirror->source, mirror->source,
+								  PG_GETARG_INT64(ARG_SIGNATURE));
 	KeyValues	values;
 	Oid			types[INDEX_MAX_KEYS];
 	KeySummary	summary;
@@ -197,8 +279,12 @@ may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
 		types[i] = get_fn_expr_argtype(fcinfo->flinfo, ARG_FIRST_VALUE + i);
 	}
 	summary = key_summary_open(mirror->target, GetActiveSnapshot());
-	return key_summary_may_have(&summary, key->signature,
-								cold_key_fingerprint_as(key, &values, types));
+	if (!key_summary_may_have(&summary, key->signature,
+							  cold_key_fingerprint_as(key, &values, types)))
+		return false;
+
+	/* Only the queries of foreign keys are known to see all that the transaction has done. */
+	return !InNoForceRLSOperation() || !was_recalled(mirror, key, &values, types);
 }
 
 /* Returns the boundary for a query that looks for a key, under its snapshot. */
