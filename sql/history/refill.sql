@@ -64,3 +64,29 @@ SELECT head('keyless') AS filled \gset
 SELECT current_snapshot_id <> :before FROM lake.rollback_to_snapshot('keyless', :before);
 SELECT count(*), count(DISTINCT token) FROM keyless;
 SELECT current_snapshot_id = :filled FROM lake.set_current_snapshot('keyless', :filled);
+
+-- A branch for a repair can be created at rows that are no longer valid.
+CREATE TABLE gaps (id int, units int) USING iceberg;
+INSERT INTO gaps VALUES (1, NULL), (2, 0), (3, 3);
+SELECT head('gaps') AS invalid \gset
+DELETE FROM gaps WHERE id < 3;
+ALTER TABLE gaps ALTER units SET NOT NULL;
+ALTER TABLE gaps ADD currency text DEFAULT 'EUR';
+BEGIN;
+SELECT FROM lake.create_branch('gaps', 'repair', :invalid);
+SET LOCAL lakefdw.branch = 'repair';
+SELECT rows('gaps');
+UPDATE gaps SET units = 1 WHERE id = 1;
+RESET lakefdw.branch;
+SELECT FROM lake.set_current_snapshot('gaps', ref => 'repair');
+SELECT rows('gaps');
+ROLLBACK;
+
+-- If a column cannot be computed, the rows are filled once they have been corrected.
+ALTER TABLE gaps ADD share int GENERATED ALWAYS AS (6 / units) STORED;
+SELECT FROM lake.create_branch('gaps', 'repair', :invalid);
+SET lakefdw.branch = 'repair';
+UPDATE gaps SET units = id, currency = 'EUR' WHERE id < 3;
+RESET lakefdw.branch;
+SELECT FROM lake.set_current_snapshot('gaps', ref => 'repair');
+SELECT rows('gaps');

@@ -472,8 +472,8 @@ check_inserted_keys(const BranchCheck *check)
 }
 
 /* See invariant 2. */
-static bool
-needs_valid_rows(const LakeRelation *relation, const char *branch)
+bool
+branch_needs_valid_rows(const LakeRelation *relation, const char *branch)
 {
 	return strings_equal(branch, shown_branch(relation)) ||
 		table_find_ref(lake_current_arena(), relation->table, branch) != NULL;
@@ -492,7 +492,7 @@ branch_check_maintainer(const LakeRelation *relation, const char *branch)
 		has_code |= column->atttypid >= FirstNormalObjectId || column->attgenerated != '\0';
 	}
 	if (has_code && !has_privs_of_role(GetUserId(), rel->rd_rel->relowner) &&
-		needs_valid_rows(relation, branch))
+		branch_needs_valid_rows(relation, branch))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("must be owner of foreign table \"%s\" to set branch \"%s\"",
@@ -516,7 +516,7 @@ branch_check(const LakeRelation *relation, const char *branch, BranchEntry entry
 		check_client_schema(check.rel, gained_rows(&check, open_result(&check, false)));
 	if (entry == ENTRY_INSERTED_ROWS)
 		check_inserted_keys(&check);
-	else if (!is_move(&check) || needs_valid_rows(relation, branch))
+	else if (!is_move(&check) || branch_needs_valid_rows(relation, branch))
 		check_rows(&check);
 	foreach_ptr(const char, name, relaxed)
 		ereport(NOTICE,

@@ -35,6 +35,9 @@ extern void branch_check(const LakeRelation *relation, const char *branch, Branc
  */
 extern void branch_check_staged(const LakeRelation *relation, const LakeSnapshot *snapshot);
 
+/* Does branch_check() validate the rows when this branch is set to a snapshot? */
+extern bool branch_needs_valid_rows(const LakeRelation *relation, const char *branch);
+
 /*
  * Raises 42501 if branch_check() could run the owner's code as the current user.  Call it first
  * in commands that need only MAINTAIN, which never has that effect on a heap table.

@@ -28,6 +28,15 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+/* The arguments and the result of fill_branch() */
+typedef struct BranchFill
+{
+	const LakeRelation *relation;
+	const HistoryChange *change;
+	int64		filled_id;
+} BranchFill;
 
 LakeRelation *
 restore_open_version(const LakeRelation *head, const LakeSelector *selector)
@@ -99,6 +108,41 @@ fill_newer_columns(const LakeRelation *relation, const char *branch, int64 snaps
 	return refill_branch(relation->relid, branch, field_ids, relation->table->current_snapshot);
 }
 
+/* lake_try callback that calls fill_newer_columns() for a BranchFill. */
+static void
+fill_branch(void *arg)
+{
+	BranchFill *fill = arg;
+
+	fill->filled_id = fill_newer_columns(fill->relation, fill->change->ref,
+										 fill->change->snapshot_id);
+}
+
+/*
+ * Prepares a new branch, whose rows may be invalid, and returns its head.  The check comes first,
+ * because it lets the lake's columns hold the nulls of the rows that are rewritten.  Rows that
+ * cannot be filled must still get their branch, where they can be repaired.
+ */
+static int64
+prepare_new_branch(const LakeRelation *relation, const HistoryChange *change, int64 head_id)
+{
+	BranchFill	fill = {relation, change, -1};
+	ErrorData  *error;
+
+	branch_check(relation, change->ref, ENTRY_SNAPSHOT, change->snapshot_id);
+	error = lake_try(fill_branch, &fill);
+	if (error == NULL)
+		return fill.filled_id != -1 ? fill.filled_id : head_id;
+	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
+		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
+		ReThrowError(error);
+	ereport(WARNING,
+			errmsg("newer columns are null in branch \"%s\", because some rows are invalid",
+				   name_from_lake(change->ref)),
+			errhint("Set those columns in the rows that you correct.  The other rows are filled when the branch becomes main."));
+	return head_id;
+}
+
 int64
 restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 {
@@ -118,6 +162,8 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 		return result;
 	if (strcmp(change->ref, "main") == 0 && change->kind != HISTORY_CHERRYPICK)
 		unseen_fields_check(relation, change->snapshot_id);
+	if (change->kind == HISTORY_SET_REF && !branch_needs_valid_rows(relation, change->ref))
+		return prepare_new_branch(relation, change, result);
 	filled_id = fill_newer_columns(relation, change->ref, change->snapshot_id);
 	branch_check(relation, change->ref,
 				 change->kind == HISTORY_CHERRYPICK ? ENTRY_PICKED_FILES : ENTRY_SNAPSHOT,
