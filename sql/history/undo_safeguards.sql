@@ -28,6 +28,10 @@ CREATE VIEW positions AS
   SELECT ARRAY(SELECT id FROM s ORDER BY id), operation, jsonb_object_agg(key, value)
   FROM lake.ancestors_of('s') WITH ORDINALITY JOIN lake.snapshots('s') USING (snapshot_id), jsonb_each(summary)
   WHERE key ~ '^(spark|flink|kafka)' GROUP BY ordinality, operation ORDER BY ordinality;
+BEGIN;
+SELECT FROM lake.replace_branch('s', 'main', :flink);
+TABLE positions;
+ROLLBACK;
 SELECT current_snapshot_id AS result FROM lake.rollback_to_snapshot('s', :flink) \gset
 SELECT :result = head('s');
 TABLE positions;

@@ -368,7 +368,9 @@ FROM (VALUES
   ('ALTER TABLE grown ALTER k TYPE checked', 'replace_branch', 'moved'),
   ('CREATE TABLE p (k int) PARTITION BY LIST (trap(k)); ALTER TABLE p ATTACH PARTITION grown FOR VALUES IN (1)', 'replace_branch', 'moved'),
   ($$ALTER TABLE grown ADD CHECK (trap(k) > 0); ALTER TABLE grown OPTIONS (ADD ref 'moved');
-    SELECT lake.drop_branch('grown', 'moved')$$, 'create_branch', 'moved')
+    SELECT lake.drop_branch('grown', 'moved')$$, 'create_branch', 'moved'),
+  ('ALTER TABLE grown ADD token float8 DEFAULT random()', 'create_branch', 'other'),
+  ('ALTER TABLE grown ADD twice int GENERATED ALWAYS AS (2 * k) STORED', 'create_branch', 'other')
 ) attacks (setup, action, branch);
 ROLLBACK;
 

@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "common/int.h"
+#include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -15,6 +16,7 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/common/refill.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/rollback/discarded_commits.h"
 #include "pg/pushdown/version_args.h"
@@ -22,6 +24,7 @@
 #include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/audit.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/history.h"
@@ -184,6 +187,34 @@ refresh_replica(FunctionCallInfo fcinfo, const LakeRelation *relation, bool is_n
 	return history_open_in_query(relation->relid, InvalidOid);
 }
 
+/* Raises 42501 if setting a branch could run the owner's code as a role that only has MAINTAIN. */
+static void
+check_maintainer(const LakeRelation *relation, const HistoryChange *change)
+{
+	branch_check_maintainer(relation, change->ref);
+	if (change->snapshot_id != -1 && !privilege_is_owner(relation->relid, GetUserId()) &&
+		refill_runs_code(relation, change->snapshot_id))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("must be owner of foreign table \"%s\" to set branch \"%s\"",
+					   relation->name, name_from_lake(change->ref)),
+				errdetail("Filling the newer columns of its rows could run the owner's code."));
+}
+
+/* Changes a ref, and returns its new snapshot.  Setting main has the safeguards of a rollback. */
+static int64
+add_change(const LakeRelation *relation, const HistoryChange *change)
+{
+	DiscardedCommits discarded;
+
+	if (change->is_tag || strcmp(change->ref, "main") != 0)
+		return restore_change_add(relation, change);
+	discarded = discarded_commits_find(relation, change->snapshot_id);
+	discarded_commits_check(relation, &discarded);
+	return discarded_commits_keep_positions(relation->relid, &discarded,
+											restore_change_add(relation, change));
+}
+
 /*
  * Points a ref at the requested snapshot.  By default, a new ref gets the
  * current one, and an existing ref stays where it is.  The caller has filled
@@ -227,14 +258,8 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 				errmsg("lake table \"%s\" has no snapshot to tag",
 					   change_table_name(relation)));
 	if (!change->is_tag && change->snapshot_id != change->seen_id)
-		branch_check_maintainer(relation, change->ref);
-	if (!change->is_tag && strcmp(change->ref, "main") == 0)
-	{
-		DiscardedCommits discarded = discarded_commits_find(relation, change->snapshot_id);
-
-		discarded_commits_check(relation, &discarded);
-	}
-	result = restore_change_add(relation, change);
+		check_maintainer(relation, change);
+	result = add_change(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
 }
 

@@ -76,6 +76,24 @@ refill_find_fields(const LakeRelation *relation, int64 snapshot_id)
 	return field_ids;
 }
 
+bool
+refill_runs_code(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeSchema *schema = relation->table->schema;
+	const Bitmapset *field_ids = refill_find_fields(relation, snapshot_id);
+
+	for (int i = 0; field_ids != NULL && i < schema->field_count; i++)
+	{
+		const LakeField *field = &schema->fields[i];
+
+		if (is_generated(relation, field) ||
+			(field->id >= 0 && bms_is_member(field->id, field_ids) &&
+			 fill_value_varies(relation, field)))
+			return true;
+	}
+	return false;
+}
+
 /* Opens the head of a branch with its columns, including the changes of this transaction. */
 static LakeRelation *
 open_branch(Oid relid, const char *branch)

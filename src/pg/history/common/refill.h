@@ -12,6 +12,9 @@
  */
 extern Bitmapset *refill_find_fields(const LakeRelation *relation, int64 snapshot_id);
 
+/* Could filling those fields evaluate a generated column or a volatile default? */
+extern bool refill_runs_code(const LakeRelation *relation, int64 snapshot_id);
+
 /*
  * Adds a commit to the transaction that gives a branch's rows the values of those fields, if their
  * files lack them.  Returns its snapshot id, or -1 if no row needs that.  Raises the errors of the
