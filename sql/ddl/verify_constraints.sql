@@ -127,6 +127,18 @@ SELECT count(*) FROM violated WHERE v < 0;
 SELECT count(*) FROM top WHERE k < 0;
 ROLLBACK;
 
+-- So does a query on an inheritance parent.  A constraint that is not valid changes no plan.
+BEGIN;
+CALL make('violated', 'k int, v int CHECK (v > 0), s text');
+CREATE FOREIGN TABLE engine (k int, v int, s text) SERVER verified OPTIONS (namespace 'n', "table" 'violated');
+CREATE TABLE heir (CHECK (k > 0)) INHERITS (violated);
+INSERT INTO engine VALUES (-1, -1);
+SELECT count(*) FROM violated WHERE v < 0;
+ALTER TABLE violated DROP CONSTRAINT violated_v_check, ADD CHECK (v > 0) NOT VALID;
+SELECT count(*) FILTER (WHERE line ~ 'on heir') FROM public.explain_lines(
+  'SELECT FROM (TABLE ONLY violated UNION ALL TABLE heir) u WHERE k < 0') line;
+ROLLBACK;
+
 -- Queries on heap tables keep constraint exclusion.
 BEGIN;
 CREATE TABLE child (CHECK (v > 0)) INHERITS (other);

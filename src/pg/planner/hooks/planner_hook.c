@@ -9,14 +9,14 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
-#include "catalog/pg_class.h"
+#include "access/table.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/supportnodes.h"
 #include "optimizer/cost.h"
 #include "rewrite/rewriteManip.h"
-#include "utils/syscache.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
 
 #include "pg/config/guc.h"
 #include "pg/pending/open_relation.h"
@@ -27,7 +27,6 @@
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
-#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
@@ -188,19 +187,34 @@ plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 	return plan;
 }
 
+/* Has a locked table a validated CHECK constraint?  The planner ignores the others. */
+static bool
+has_validated_check(Oid relid)
+{
+	Relation	table = table_open(relid, NoLock);
+	const TupleConstr *constraints = RelationGetDescr(table)->constr;
+	bool		found = false;
+
+	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+		found |= constraints->check[i].ccvalid;
+	table_close(table, NoLock);
+	return found;
+}
+
 /*
  * Does a table have CHECK constraints that the planner must not rely on, because other engines can
  * violate them?  Those of an inheritance child are exempt, since they are its partition bounds.
+ * A parent is also scanned as its own child, but has no bounds.
  */
 static bool
 has_unreliable_checks(const PlannerInfo *root, const RelOptInfo *rel)
 {
 	const AppendRelInfo *info = IS_OTHER_REL(rel) ? root->append_rel_array[rel->relid] : NULL;
 	Oid			relid = root->simple_rte_array[rel->relid]->relid;
-	Form_pg_class form = (Form_pg_class) GETSTRUCT(system_cached_row(RELOID, relid));
+	bool		is_child = info != NULL && OidIsValid(info->parent_reloid) &&
+		info->parent_reloid != relid;
 
-	return form->relchecks > 0 &&
-		(form->relispartition || info == NULL || !OidIsValid(info->parent_reloid));
+	return (!is_child || get_rel_relispartition(relid)) && has_validated_check(relid);
 }
 
 void
