@@ -127,5 +127,21 @@ SELECT max(snapshot_id) AS good FROM lake.snapshots('d') \gset
 INSERT INTO parent DEFAULT VALUES;
 SELECT nextval('parent_id_seq') FROM lake.rollback_to_snapshot('d', :good);
 
+-- A rollback can leave a damaged snapshot, but must be able to read the ids that remain.
+CREATE TABLE damaged (id serial) USING iceberg;
+INSERT INTO damaged VALUES (-1), (5);
+SELECT snapshot_id AS good FROM lake.refs('damaged') \gset
+INSERT INTO damaged VALUES (900), (901), (902);
+SELECT string_agg(replace(file_path, 'file://', ''), '') FILTER (WHERE record_count = 3) AS newer,
+  string_agg(replace(file_path, 'file://', ''), '') FILTER (WHERE record_count = 2) AS older
+FROM lake.files('damaged') \gset
+\setenv NEWER :newer
+\setenv OLDER :older
+\! rm "$NEWER"; mv "$OLDER" "$OLDER.away"
+SELECT FROM lake.rollback_to_snapshot('damaged', :good);
+\! mv "$OLDER.away" "$OLDER"
+SELECT FROM lake.rollback_to_snapshot('damaged', :good);
+SELECT nextval('damaged_id_seq');
+
 DROP SCHEMA clone_ids CASCADE;
 DROP SERVER clone_ids;

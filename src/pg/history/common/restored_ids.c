@@ -47,6 +47,15 @@ typedef struct IdSearch
 	bool		is_partial;		/* does that leave out restored ids? */
 } IdSearch;
 
+/* The arguments and the result of read_previous() */
+typedef struct PreviousIds
+{
+	const IdSearch *search;
+	const LakeRelation *relation;
+	const LakeField *field;
+	IdRange		ahead;
+} PreviousIds;
+
 /* RowCallback that sets the goal just after the id in a row, unless that is null. */
 static void
 pass_id(TupleTableSlot *row, void *arg)
@@ -138,12 +147,21 @@ find_ids_ahead(const IdSearch *search, const LakeRelation *relation, const LakeF
 	return range;
 }
 
+/* lake_try callback that sets PreviousIds.ahead. */
+static void
+read_previous(void *arg)
+{
+	PreviousIds *ids = arg;
+
+	ids->ahead = find_ids_ahead(ids->search, ids->relation, ids->field);
+}
+
 /*
  * Lowers the goal so that it ignores two kinds of ids.
  *
  * Ids that were ahead of the sequence before the rows were restored were given explicitly, and must
  * not make it jump.  That does not follow if it has reached them, or if this transaction has
- * restarted it.
+ * restarted it.  If the previous snapshot is damaged, the higher goal is the safe one.
  *
  * Ids in the last sixteenth of the remaining values would nearly exhaust the sequence, which would
  * stop all inserts.  Ignoring those sets is_partial.
@@ -157,10 +175,11 @@ ignore_outliers(IdSearch *search, const LakeRelation *relation, const LakeField 
 	if (search->previous_id != -1 && field != NULL && value_form(field->type) == VALUE_INTEGER &&
 		!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)))
 	{
-		IdRange		ahead = find_ids_ahead(search, relation, fields_copy_as_optional(field, 1));
+		PreviousIds ids = {search, relation, fields_copy_as_optional(field, 1)};
 
-		if (ahead.first > search->start && ahead.end >= search->goal)
-			search_up_to(search, ahead.first - 1);
+		if (lake_try(read_previous, &ids) == NULL &&
+			ids.ahead.first > search->start && ids.ahead.end >= search->goal)
+			search_up_to(search, ids.ahead.first - 1);
 	}
 	limit -= (limit - search->start) / 16;
 	search->is_partial = search->goal - 1 > limit;
