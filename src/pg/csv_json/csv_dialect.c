@@ -319,10 +319,8 @@ judge_for_copy(const HeaderVotes *votes, int width)
 
 /* The first line is a header if it names the columns, or does not parse as their types. */
 static FirstLine
-judge_first_line(const DialectTrial *trial)
+judge_first_line(const DialectTrial *trial, HeaderVotes votes)
 {
-	HeaderVotes votes = count_votes(trial);
-
 	if (trial->declared->is_copy && options_find_local(trial->options, "header") == NULL)
 		return judge_for_copy(&votes, trial->width);
 	if ((votes.matches > votes.values && 2 * votes.matches >= votes.filled) ||
@@ -350,8 +348,8 @@ hint_header(const DialectTrial *trial)
 static bool
 detect_header(const DialectTrial *trial)
 {
-	FirstLine	first = judge_first_line(trial);
 	HeaderVotes votes = count_votes(trial);
+	FirstLine	first = judge_first_line(trial, votes);
 
 	/* One code above numbers is a name, as in "region,Q1", unless the line has a sign of data. */
 	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.names == 1 && votes.codes == 1 &&
@@ -383,14 +381,15 @@ try_delimiter(const DialectTrial *base, const char *delimiter)
 
 	if (options_find_local(base->options, "skip") != NULL ||
 		(header != NULL && parse_bool(header, &has_header) && !has_header) ||
-		judge_first_line(&whole) == FIRST_IS_HEADER)
+		judge_first_line(&whole, count_votes(&whole)) == FIRST_IS_HEADER)
 		return whole;
 	for (int i = whole.candidate_count - 1; i >= 0; i--)
 	{
 		DialectTrial rest = try_option(&whole, "skip", psprintf("%d", whole.candidates[i]));
+		HeaderVotes votes = count_votes(&rest);
 
-		if (judge_first_line(&rest) == FIRST_IS_HEADER &&
-			(!rest.is_ragged || count_votes(&rest).matches > 0))
+		if (judge_first_line(&rest, votes) == FIRST_IS_HEADER &&
+			(!rest.is_ragged || votes.matches > 0))
 			return rest;
 	}
 	return whole;
@@ -401,8 +400,9 @@ static DelimiterFit
 judge_delimiter(const DialectTrial *trial)
 {
 	const DeclaredFields *declared = trial->declared;
+	HeaderVotes votes = count_votes(trial);
 
-	if (count_votes(trial).matches > 0 && judge_first_line(trial) != FIRST_IS_DATA)
+	if (votes.matches > 0 && judge_first_line(trial, votes) != FIRST_IS_DATA)
 		return FITS_NAMES;
 	if (trial->width > 0 &&
 		(trial->width == declared->stored || trial->width == list_length(declared->names)))
