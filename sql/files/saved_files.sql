@@ -217,29 +217,48 @@ SELECT replace(outcome(format(command, 'file://' || here('brief_json'))), here('
   $$CREATE TABLE t (id int, buyer int); COPY t FROM %L (format 'json')$$,
   $$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files OPTIONS (location %L, format 'json')$$]) command;
 
+-- It is also found if no later file has the new name.
+DO $$ BEGIN
+  FOR i IN 10 .. 25 LOOP
+    CALL put(format('late_json/%s.json', i), format('{"id": 1%s}',
+      CASE WHEN i = 24 THEN ', "buyer": 7' WHEN i < 24 THEN ', "customer": 7' END));
+  END LOOP;
+END $$;
+SELECT replace(outcome(format(command, 'file://' || here('late_json'))), here(''), '') FROM unnest(ARRAY[
+  $$CREATE TABLE t (id int, buyer int); COPY t FROM %L (format 'json')$$,
+  $$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files OPTIONS (location %L, format 'json')$$]) command;
+
+-- A field with another kind of value is no new name.
+CALL put('kinds_json/1.json', '{"id": 1, "buyer": 7}');
+CALL put('kinds_json/2.json', '{"id": 2, "page": "a"}');
+\set url 'file://' :here '/kinds/1.parquet'
+COPY (SELECT 1 AS id, 7 AS buyer) TO :'url';
+\set url 'file://' :here '/kinds/2.parquet'
+COPY (SELECT 2 AS id, 'a' AS page) TO :'url';
+SELECT outcome(format(command, 'file://' || here(path), coalesce(substring(path, 'json'), 'parquet')))
+FROM unnest(ARRAY['kinds', 'kinds_json']) path,
+  unnest(ARRAY['CREATE TABLE t (id int, buyer int); COPY t FROM %L (format %L)',
+    'CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files OPTIONS (location %L, format %L)']) command;
+
 -- The hint works for a table that existed before the new name.
 \set location :here '/moved'
 \! mv "$HERE/moved/2.parquet" "$HERE"
 CREATE FOREIGN TABLE moved (id int, buyer int) SERVER saved_files OPTIONS (location :'location', format 'parquet');
 \! mv "$HERE/2.parquet" "$HERE/moved"
 SELECT attempt('TABLE moved');
+SELECT count(*), sum(id) FROM moved;
+SELECT left(attempt(query), 40) FROM unnest(ARRAY['SELECT count(buyer) FROM moved',
+  'SELECT count(*) FROM moved WHERE buyer = 7', 'SELECT m FROM moved m']) query;
 ALTER FOREIGN TABLE moved ADD customer int;
 SELECT id, coalesce(buyer, customer) FROM moved ORDER BY 1;
 
--- A query reports lines of only delimiters once, whichever processes skip them.
+-- A query reports lines of only delimiters once.
 CALL put('unused/1.csv', E'k,n\na,1\n,\n');
 CALL put('unused/2.csv', E'k,n\n,\nb,2\n,\n');
 CALL map('unused', 'unused');
 SET client_min_messages = notice;
 SELECT count(*) FROM unused;
 SELECT sum(a.n) FROM unused a, unused b;
-BEGIN;
-SET LOCAL max_parallel_workers_per_gather = 2;
-SET LOCAL parallel_setup_cost = 0;
-SET LOCAL parallel_tuple_cost = 0;
-SET LOCAL parallel_leader_participation = off;
-SELECT sum(n) FROM unused;
-COMMIT;
 ALTER FOREIGN TABLE unused OPTIONS (null '');
 SELECT count(*) FROM unused;
 SET client_min_messages = warning;

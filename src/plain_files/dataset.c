@@ -19,6 +19,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
+#include "data/column/stored_type.h"
 #include "io/object_version.h"
 #include "parquet/read/footer.h"
 #include "plain_files/committed_files.h"
@@ -434,13 +435,30 @@ layouts_of(const FileLayouts *layouts, int32_t id)
 	return id > 0 && id < layouts->id_count ? layouts->by_field[id] : 0;
 }
 
+static bool
+is_number(const LakeType *type)
+{
+	return type->kind == LAKE_INT || type->kind == LAKE_LONG || type->kind == LAKE_FLOAT ||
+		type->kind == LAKE_DOUBLE || type->kind == LAKE_DECIMAL;
+}
+
+/* Could two fields of a dataset hold the same values? */
+static bool
+have_similar_types(const Dataset *dataset, int32_t id, int32_t other_id)
+{
+	const LakeType *a = lake_schema_find_id(&dataset->schema, id)->type;
+	const LakeType *b = lake_schema_find_id(&dataset->schema, other_id)->type;
+
+	return (is_number(a) && is_number(b)) || stored_type_fits(a, b) || stored_type_fits(b, a);
+}
+
 const char *
 dataset_find_renamed(const Dataset *dataset, int32_t id, int32_t other_id)
 {
 	uint64_t	own = layouts_of(dataset->layouts, id);
 	uint64_t	other = layouts_of(dataset->layouts, other_id);
 
-	if (own == 0 || other == 0 || (own & other) != 0)
+	if (own == 0 || other == 0 || (own & other) != 0 || !have_similar_types(dataset, id, other_id))
 		return NULL;
 	return dataset->layouts->locations[__builtin_ctzll(other)];
 }

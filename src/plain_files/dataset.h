@@ -42,8 +42,8 @@ extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const Table
 extern Dataset *dataset_of_file(LakeArena *arena, ObjectStore *store, MatchedFile file);
 
 /*
- * If no sampled Parquet file has both of two top-level fields, one may be a new name of the other.
- * Returns a file that has only the second in that case, and otherwise NULL.
+ * If two top-level fields have similar types and no sampled Parquet file has both, one may be a new
+ * name of the other.  Returns a file that has only the second in that case, and otherwise NULL.
  */
 extern const char *dataset_find_renamed(const Dataset *dataset, int32_t id, int32_t other_id);
 

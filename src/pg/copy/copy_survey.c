@@ -144,7 +144,7 @@ copy_survey_check_keys(CopyReader *reader)
 	if (reader->key_sample == NULL)
 		reader->key_sample = key_sample_create((LakeArena *) GetMemoryChunkContext(reader));
 	key_sample_note_file(reader->key_sample, reader->text, name_to_lake(reader->chunk.name));
-	if (!key_sample_is_needed(reader->text))
+	if (!key_sample_is_needed(reader->key_sample, reader->text))
 		return;
 	if (key_sample_is_incomplete(reader->key_sample, reader->text))
 	{

@@ -14,8 +14,8 @@
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
 #include "pg/csv_json/json_fields.h"
+#include "pg/csv_json/key_counts.h"
 #include "pg/csv_json/text_spelling.h"
-#include "pg/csv_json/unused_keys.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
 #include "pg/util/runtime_pg.h"
@@ -198,7 +198,7 @@ struct JsonFields
 	bool		has_likeness[LIKENESSES];	/* for the wanted columns */
 	bool		has_lookalike;
 	uint64		earlier_lines;	/* before the current file */
-	UnusedKeys *unused_keys;	/* NULL for the attributes of a column */
+	KeyCounts  *unused_keys;	/* NULL for the attributes of a column */
 };
 
 typedef struct ArrayLiteral
@@ -514,7 +514,7 @@ assign_member(void *arg, const JsonMember *member)
 		if (member->token != JSON_TOKEN_NULL)
 			note_lookalike(fields, key);
 		if (fields->unused_keys != NULL)
-			unused_keys_add(fields->unused_keys, key);
+			key_counts_add(fields->unused_keys, member);
 		return;
 	}
 	if (column->matched_line == fields->line && column->is_wanted &&
@@ -569,7 +569,7 @@ void
 json_fields_begin_file(JsonFields *fields)
 {
 	fields->earlier_lines = fields->line;
-	fields->unused_keys = unused_keys_create();
+	fields->unused_keys = key_counts_create(lake_current_arena());
 }
 
 bool
@@ -581,5 +581,5 @@ json_fields_file_lacks(const JsonFields *fields, int index)
 List *
 json_fields_usual_unused_keys(const JsonFields *fields)
 {
-	return unused_keys_usual(fields->unused_keys, fields->line - fields->earlier_lines);
+	return key_counts_usual(fields->unused_keys, fields->line - fields->earlier_lines);
 }

@@ -65,7 +65,7 @@ extern void json_fields_begin_file(JsonFields *fields);
 /* Does no record of the current file have a column? */
 extern bool json_fields_file_lacks(const JsonFields *fields, int index);
 
-/* Returns the keys without a column that most records of the current file have, as C strings. */
+/* Returns the KeyCount of each key without a column that most records of the current file have. */
 extern List *json_fields_usual_unused_keys(const JsonFields *fields);
 
 #endif							/* LAKE_JSON_FIELDS_H */

@@ -6,6 +6,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "pg/csv_json/column_names.h"
+#include "pg/csv_json/key_counts.h"
 #include "pg/csv_json/key_sample.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -19,63 +20,36 @@
 #define SAMPLED_RECORDS 200
 #define SAMPLED_BYTES	(1 << 20)
 
-#define MAX_KEYS		10000
-
-/* Any further files share this bit of SampledKey.files. */
-#define LAST_BIT		31
-
-typedef struct SampledKey
+typedef struct SampledFile
 {
-	const char *name;
-	uint32		files;			/* a bit for each that has it */
-	int			count;			/* of records in the current file */
-	bool		is_usual;		/* do most records of any file have it? */
-} SampledKey;
+	KeyCounts  *keys;
+	int			records;
+} SampledFile;
 
-/* The first finished file that had a column */
-typedef struct Supplier
+/* What the finished files have shown about a column */
+typedef struct ColumnHistory
 {
-	const char *location;
-	bool		is_sampled;
-} Supplier;
+	const char *supplier;		/* the first file that had it, or NULL */
+	bool		is_sampled;		/* has that been added to the sample? */
+	const char *suspect;		/* an earlier file with unused keys, or NULL */
+	List	   *rivals;			/* the KeyCount of each of those keys */
+} ColumnHistory;
 
 struct KeySample
 {
-	LAKE_ARRAY(SampledKey *) keys;
-	BytesMap	by_name;
-	BytesMap	suppliers;		/* by the name of the column */
-	int			file_count;
+	LAKE_ARRAY(SampledFile) files;
+	BytesMap	histories;		/* by the name of the column */
 	bool		is_taken;
 };
 
 typedef struct FileVisit
 {
-	KeySample  *sample;
 	const TextSurvey *survey;
 	const MatchedFile *source;
-	int			records;
+	SampledFile sampled;
 } FileVisit;
 
 /* ---- taking a sample ---- */
-
-static void
-add_member(void *arg, const JsonMember *member)
-{
-	KeySample  *sample = arg;
-	LakeArena  *arena = sample->keys.arena;
-	SampledKey *key = bytes_map_find(&sample->by_name, member->key);
-
-	if (key == NULL && sample->keys.count < MAX_KEYS)
-	{
-		key = lake_alloc(arena, sizeof *key);
-		key->name = lake_strndup(arena, (const char *) member->key.data, member->key.len);
-		bytes_map_add(&sample->by_name, (LakeBytes) {(const uint8 *) key->name, member->key.len},
-					  key);
-		lake_array_append(&sample->keys, key);
-	}
-	if (key != NULL)
-		key->count++;
-}
 
 static void
 read_records(void *arg)
@@ -85,40 +59,29 @@ read_records(void *arg)
 									  visit->survey->options);
 	int64		bytes = 0;
 
-	while (visit->records < SAMPLED_RECORDS && bytes < SAMPLED_BYTES && text_file_next(file, false))
+	while (visit->sampled.records < SAMPLED_RECORDS && bytes < SAMPLED_BYTES &&
+		   text_file_next(file, false))
 	{
-		visit->records++;
+		visit->sampled.records++;
 		bytes += file->line_len;
-		json_record_visit(file->line, file->line_len, add_member, visit->sample);
+		json_record_visit(file->line, file->line_len, key_counts_add, visit->sampled.keys);
 	}
 }
 
 static void
 add_file(KeySample *sample, const TextSurvey *survey, const MatchedFile *source)
 {
-	uint32		bit = UINT32_C(1) << Min(sample->file_count, LAST_BIT);
-	FileVisit	visit = {sample, survey, source};
+	FileVisit	visit = {survey, source, {key_counts_create(sample->files.arena)}};
 	LakeArena  *scratch = lake_arena_create(NULL, "lake sample");
 	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) scratch);
 	LakeErrorContext error_context;
 
-	/* An error can have left counts behind. */
-	for (size_t i = 0; i < sample->keys.count; i++)
-		sample->keys.items[i]->count = 0;
 	lake_context_push(&error_context, "sampling file", source->location);
 	(void) lake_try_data(read_records, &visit);
 	lake_context_pop(&error_context);
 	MemoryContextSwitchTo(caller);
 	lake_arena_destroy(scratch);
-	sample->file_count++;
-	for (size_t i = 0; i < sample->keys.count; i++)
-	{
-		SampledKey *key = sample->keys.items[i];
-
-		if (key->count > 0)
-			key->files |= bit;
-		key->is_usual |= 2 * key->count > visit.records;
-	}
+	lake_array_append(&sample->files, visit.sampled);
 }
 
 KeySample *
@@ -126,63 +89,98 @@ key_sample_create(LakeArena *arena)
 {
 	KeySample  *sample = lake_alloc(arena, sizeof *sample);
 
-	lake_array_init(&sample->keys, arena);
-	bytes_map_init(&sample->by_name, arena);
-	bytes_map_init(&sample->suppliers, arena);
+	lake_array_init(&sample->files, arena);
+	bytes_map_init(&sample->histories, arena);
 	return sample;
+}
+
+/* Returns the history of a column, or NULL before key_sample_note_file() has seen it. */
+static ColumnHistory *
+history_of(const KeySample *sample, const char *column)
+{
+	return bytes_map_find(&sample->histories, text_as_bytes(column));
+}
+
+/* Remembers a file that lacks a column, in case only a later one turns out to have it. */
+static void
+note_suspect(ColumnHistory *history, const TextRows *rows, const char *location)
+{
+	foreach_ptr(const KeyCount, key, json_fields_usual_unused_keys(rows->json))
+	{
+		KeyCount	copy = {pstrdup(key->name), key->count, key->kinds};
+
+		history->rivals = lappend_copy(history->rivals, copy);
+	}
+	if (history->rivals != NIL)
+		history->suspect = pstrdup(location);
 }
 
 void
 key_sample_note_file(KeySample *sample, const TextRows *rows, const char *location)
 {
-	LakeArena  *arena = sample->keys.arena;
-	Supplier   *supplier = NULL;
+	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) sample->files.arena);
 
 	for (int i = 0; i < rows->count; i++)
 	{
-		if (json_fields_file_lacks(rows->json, i) ||
-			bytes_map_find(&sample->suppliers, text_as_bytes(rows->keys[i])) != NULL)
-			continue;
-		if (supplier == NULL)
+		ColumnHistory *history = history_of(sample, rows->keys[i]);
+
+		if (history == NULL)
 		{
-			supplier = lake_alloc(arena, sizeof *supplier);
-			supplier->location = lake_strdup(arena, location);
+			history = palloc0(sizeof *history);
+			bytes_map_add(&sample->histories, text_as_bytes(pstrdup(rows->keys[i])), history);
 		}
-		bytes_map_add(&sample->suppliers, text_as_bytes(lake_strdup(arena, rows->keys[i])),
-					  supplier);
+		if (history->supplier != NULL)
+			continue;
+		if (!json_fields_file_lacks(rows->json, i))
+			history->supplier = pstrdup(location);
+		else if (history->suspect == NULL && text_rows_file_lacks(rows, i))
+			note_suspect(history, rows, location);
 	}
+	MemoryContextSwitchTo(caller);
 }
 
-/* Returns what is known about the keys that a column would take. */
-static SampledKey
-find_column(const KeySample *sample, const char *column)
+/* Returns the sum of the counts of the keys that a column would take in a sampled file. */
+static KeyCount
+count_column(const SampledFile *file, const char *column)
 {
-	SampledKey	found = {column};
+	KeyCount	found = {column};
 
 	CHECK_FOR_INTERRUPTS();
-	for (size_t i = 0; i < sample->keys.count; i++)
+	for (size_t i = 0; i < file->keys->all.count; i++)
 	{
-		const SampledKey *key = sample->keys.items[i];
+		const KeyCount *key = file->keys->all.items[i];
 
 		if (!column_names_fit(column, key->name))
 			continue;
-		found.files |= key->files;
-		found.is_usual |= key->is_usual;
+		found.count += key->count;
+		found.kinds |= key->kinds;
 	}
 	return found;
 }
 
-/* Returns a file to add for a column that neither the finished file nor the sample has, or NULL. */
-static Supplier *
-find_supplier(const KeySample *sample, const TextRows *rows)
+static bool
+has_column(const KeySample *sample, const char *column)
+{
+	for (size_t i = 0; i < sample->files.count; i++)
+	{
+		if (count_column(&sample->files.items[i], column).count > 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns a column whose supplier must be added, since a file and the sample lack it, or NULL. */
+static ColumnHistory *
+find_unsampled(const KeySample *sample, const TextRows *rows)
 {
 	for (int i = 0; i < rows->count; i++)
 	{
-		Supplier   *supplier = bytes_map_find(&sample->suppliers, text_as_bytes(rows->keys[i]));
+		ColumnHistory *history = history_of(sample, rows->keys[i]);
 
-		if (supplier != NULL && !supplier->is_sampled && text_rows_file_lacks(rows, i) &&
-			find_column(sample, rows->keys[i]).files == 0)
-			return supplier;
+		if (history->supplier != NULL && !history->is_sampled &&
+			(history->suspect != NULL || text_rows_file_lacks(rows, i)) &&
+			!has_column(sample, rows->keys[i]))
+			return history;
 	}
 	return NULL;
 }
@@ -190,7 +188,7 @@ find_supplier(const KeySample *sample, const TextRows *rows)
 bool
 key_sample_is_incomplete(const KeySample *sample, const TextRows *rows)
 {
-	return !sample->is_taken || find_supplier(sample, rows) != NULL;
+	return !sample->is_taken || find_unsampled(sample, rows) != NULL;
 }
 
 void
@@ -198,53 +196,85 @@ key_sample_complete(KeySample *sample, const TextRows *rows, const TextSurvey *s
 {
 	FileList	files = survey->files;
 	int			count = Min(files.count, SAMPLED_FILES);
-	Supplier   *supplier;
+	ColumnHistory *history;
 
 	for (int64 i = 0; !sample->is_taken && count > 1 && i < count; i++)
 		add_file(sample, survey, &files.files[i * (files.count - 1) / (count - 1)]);
 	sample->is_taken = true;
-	while ((supplier = find_supplier(sample, rows)) != NULL)
+	while ((history = find_unsampled(sample, rows)) != NULL)
 	{
 		for (int i = 0; count > 1 && i < files.count; i++)
 		{
-			if (strcmp(files.files[i].location, supplier->location) == 0)
+			if (strcmp(files.files[i].location, history->supplier) == 0)
 				add_file(sample, survey, &files.files[i]);
 		}
-		supplier->is_sampled = true;
+		history->is_sampled = true;
 	}
 }
 
 /* ---- comparing a file with it ---- */
 
 bool
-key_sample_is_needed(const TextRows *rows)
+key_sample_is_needed(const KeySample *sample, const TextRows *rows)
 {
+	bool		lacks_column = false;
+
 	for (int i = 0; i < rows->count; i++)
 	{
-		if (text_rows_file_lacks(rows, i))
-			return json_fields_usual_unused_keys(rows->json) != NIL;
+		const ColumnHistory *history = history_of(sample, rows->keys[i]);
+
+		if (history->suspect != NULL && history->supplier != NULL)
+			return true;
+		lacks_column |= text_rows_file_lacks(rows, i);
 	}
-	return false;
+	return lacks_column && json_fields_usual_unused_keys(rows->json) != NIL;
+}
+
+/* Raises an error if one of the unused keys of a file may be the new name of a column. */
+static void
+check_column(const KeySample *sample, const char *column, List *rivals, const char *location)
+{
+	List	   *companions = NIL;
+	uint32		kinds = 0;
+	bool		is_usual = false;
+
+	for (size_t i = 0; i < sample->files.count; i++)
+	{
+		const SampledFile *file = &sample->files.items[i];
+		KeyCount	found = count_column(file, column);
+
+		if (found.count > 0)
+			companions = lappend(companions, file->keys);
+		kinds |= found.kinds;
+		is_usual |= 2 * found.count > file->records;
+	}
+	foreach_ptr(const KeyCount, rival, is_usual ? rivals : NIL)
+	{
+		/* If the sample has only nulls, the column could be of any kind. */
+		bool		is_renamed = kinds == 0 || (rival->kinds & kinds) != 0;
+
+		foreach_ptr(const KeyCounts, keys, companions)
+			is_renamed &= bytes_map_find(&keys->by_name, text_as_bytes(rival->name)) == NULL;
+		if (is_renamed)
+			column_names_report_renamed(column, rival->name, location);
+	}
 }
 
 void
-key_sample_check(const KeySample *sample, const TextRows *rows, const char *location)
+key_sample_check(KeySample *sample, const TextRows *rows, const char *location)
 {
 	List	   *unused_keys = json_fields_usual_unused_keys(rows->json);
 
 	for (int i = 0; i < rows->count; i++)
 	{
-		SampledKey	column;
+		ColumnHistory *history = history_of(sample, rows->keys[i]);
 
-		if (!text_rows_file_lacks(rows, i) ||
-			!(column = find_column(sample, rows->keys[i])).is_usual)
-			continue;
-		foreach_ptr(char, unused, unused_keys)
+		if (text_rows_file_lacks(rows, i))
+			check_column(sample, rows->keys[i], unused_keys, location);
+		if (history->suspect != NULL && history->supplier != NULL)
 		{
-			const SampledKey *key = bytes_map_find(&sample->by_name, text_as_bytes(unused));
-
-			if (key == NULL || (key->files & column.files) == 0)
-				column_names_report_renamed(column.name, unused, location);
+			check_column(sample, rows->keys[i], history->rivals, history->suspect);
+			history->suspect = NULL;
 		}
 	}
 }

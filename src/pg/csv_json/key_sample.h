@@ -2,7 +2,7 @@
  * Recognizing a JSON key that some files have renamed.
  *
  * Any key can be rare, so a file without one proves nothing.  Such a file is compared with a sample
- * of the others, which is taken only then.  If the sample lacks a column that an earlier file had,
+ * of the others, which is taken only then.  If the sample lacks a column that a finished file had,
  * that file is added.
  */
 #ifndef LAKE_KEY_SAMPLE_H
@@ -19,8 +19,11 @@ extern KeySample *key_sample_create(LakeArena *arena);
 /* Notes which columns a finished JSON file has.  location is in UTF-8. */
 extern void key_sample_note_file(KeySample *sample, const TextRows *rows, const char *location);
 
-/* Does the finished file lack a requested column, while its records have keys without one? */
-extern bool key_sample_is_needed(const TextRows *rows);
+/*
+ * Does the finished file lack a requested column, while its records have keys without one?  Also
+ * true if it is the first to have a column that such an earlier file lacked.
+ */
+extern bool key_sample_is_needed(const KeySample *sample, const TextRows *rows);
 
 /* Must more files be read before the finished one can be compared? */
 extern bool key_sample_is_incomplete(const KeySample *sample, const TextRows *rows);
@@ -30,8 +33,9 @@ extern void key_sample_complete(KeySample *sample, const TextRows *rows, const T
 
 /*
  * Raises 42703 if such a column is in most records of a sampled file, such a key is in most records
- * of the finished one, and no sampled file has both.  location, in UTF-8, names the latter.
+ * of the other one, they have the same kind of value, and no sampled file has both.  location, in
+ * UTF-8, names the finished file.
  */
-extern void key_sample_check(const KeySample *sample, const TextRows *rows, const char *location);
+extern void key_sample_check(KeySample *sample, const TextRows *rows, const char *location);
 
 #endif							/* LAKE_KEY_SAMPLE_H */

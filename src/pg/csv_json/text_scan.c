@@ -66,32 +66,19 @@ typedef struct TextScan
 
 /* The start of the last statement that has skipped lines of only delimiters, or 0 */
 static TimestampTz reported_statement;
-static bool is_report_deferred;
 
 /* ---- reporting skipped lines ---- */
 
-void
-text_scan_report_unused_rows(void)
+/* Tells the user that lines of only delimiters were skipped, once per statement and process. */
+static void
+report_unused_rows(void)
 {
 	if (reported_statement == GetCurrentStatementStartTimestamp())
 		return;
 	reported_statement = GetCurrentStatementStartTimestamp();
-	if (!is_report_deferred)
-		ereport(NOTICE,
-				errmsg("skipping lines that have only delimiters"),
-				errhint("To read such lines as rows of nulls, give the foreign table the option null ''."));
-}
-
-void
-text_scan_defer_report(void)
-{
-	is_report_deferred = true;
-}
-
-bool
-text_scan_has_report(void)
-{
-	return reported_statement != 0;
+	ereport(NOTICE,
+			errmsg("skipping lines that have only delimiters"),
+			errhint("To read such lines as rows of nulls, give the foreign table the option null ''."));
 }
 
 /* ---- columns ---- */
@@ -293,7 +280,7 @@ check_keys(const TextScan *scan)
 	if (table->key_sample == NULL)
 		table->key_sample = key_sample_create(dataset->table.arena);
 	key_sample_note_file(table->key_sample, scan->text, scan->merger->source.location);
-	if (!key_sample_is_needed(scan->text))
+	if (!key_sample_is_needed(table->key_sample, scan->text))
 		return;
 	if (key_sample_is_incomplete(table->key_sample, scan->text))
 	{
@@ -337,7 +324,7 @@ read_batch(TextScan *scan, RowBuffer *rows)
 	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
 	if (scan->file->unused_rows > 0)
-		text_scan_report_unused_rows();
+		report_unused_rows();
 }
 
 static bool

@@ -44,11 +44,4 @@ typedef struct TextTable
  */
 extern const TaskMerger *text_scan_merger(const TextTable *table, const ScanTask *task);
 
-/* Tells the user that lines of only delimiters were skipped, at most once in a statement. */
-extern void text_scan_report_unused_rows(void);
-
-/* Makes a parallel worker leave that report to its leader, and tells whether there is one. */
-extern void text_scan_defer_report(void);
-extern bool text_scan_has_report(void);
-
 #endif							/* LAKE_TEXT_SCAN_H */

@@ -42,6 +42,10 @@ typedef struct MissingColumn
 {
 	ColumnScope scope;
 	ColumnKey	key;
+
+	/* If some files may have renamed the field: its new name, and such a file */
+	const char *new_name;
+	const char *location;
 } MissingColumn;
 
 static const LakeType string_type = {.kind = LAKE_STRING};
@@ -646,6 +650,9 @@ binding_require_column(const LakeColumn *column)
 	if (column->missing == NULL)
 		return;
 	lake_context_push(&error_context, OPENING_RELATION, column->missing->scope.relation_name);
+	if (column->missing->new_name != NULL)
+		column_names_report_renamed(column->name, column->missing->new_name,
+									column->missing->location);
 	throw_no_field(&column->missing->scope, &column->missing->key);
 	lake_context_pop(&error_context);
 }
@@ -783,12 +790,30 @@ check_spellings(const LakeRelation *relation, const LakeColumn *column)
 	}
 }
 
+/* Marks the columns whose new name a field may be, so that only the queries that read them fail. */
+static void
+mark_renamed(LakeRelation *relation, const ColumnScope *scope, const LakeField *field)
+{
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		LakeColumn *column = &relation->columns[i];
+		const char *location = column->field == NULL ? NULL :
+			dataset_find_renamed((const Dataset *) scope->table, column->field->id, field->id);
+		MissingColumn *missing;
+
+		if (location == NULL)
+			continue;
+		missing = palloc(sizeof *missing);
+		*missing = (MissingColumn) {*scope, {0}, name_from_lake(field->name), location};
+		column->missing = missing;
+	}
+}
+
 /* Files that call user_id userId or customer would otherwise give the column nulls. */
 static void
-check_renamed(const LakeRelation *relation, const Dataset *dataset, const LakeField *field)
+check_renamed(LakeRelation *relation, const ColumnScope *scope, const LakeField *field)
 {
 	const LakeColumn *similar = NULL;
-	const LakeColumn *replaced = NULL;
 
 	for (const LakeColumn *column = relation->columns;
 		 column < relation->columns + relation->column_count; column++)
@@ -800,8 +825,6 @@ check_renamed(const LakeRelation *relation, const Dataset *dataset, const LakeFi
 		if (column_names_look_alike(column->field->name, field->name) &&
 			!column_names_are_similar(column->field->name, field->name))
 			similar = column;
-		if (dataset_find_renamed(dataset, column->field->id, field->id) != NULL)
-			replaced = column;
 	}
 	if (similar != NULL)
 		ereport(ERROR,
@@ -809,9 +832,7 @@ check_renamed(const LakeRelation *relation, const Dataset *dataset, const LakeFi
 				errmsg("field \"%s\" has no column, but could be meant for column \"%s\"",
 					   name_from_lake(field->name), similar->name),
 				errhint("Add a column for the field to foreign table \"%s\".", relation->name));
-	if (replaced != NULL)
-		column_names_report_renamed(replaced->name, name_from_lake(field->name),
-									dataset_find_renamed(dataset, replaced->field->id, field->id));
+	mark_renamed(relation, scope, field);
 }
 
 void
@@ -841,7 +862,12 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 			check_spellings(relation, column);
 	}
 	for (int i = 0; scope != NULL && is_inferred(scope->table) && i < scope->read->field_count; i++)
-		check_renamed(relation, (const Dataset *) scope->table, &scope->read->fields[i]);
+		check_renamed(relation, scope, &scope->read->fields[i]);
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		if (relation->columns[i].missing != NULL)
+			relation->columns[i].field = NULL;
+	}
 	if (scope != NULL &&
 		(relation->branch == NULL || is_inferred(scope->table) || binding_lacks_fields(relation)))
 		extend_schema(relation);

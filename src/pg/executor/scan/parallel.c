@@ -18,7 +18,6 @@
 #include "base/hash.h"
 #include "data/read/task_reader.h"
 #include "pg/catalog/registry.h"
-#include "pg/csv_json/text_scan.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_open.h"
@@ -60,7 +59,6 @@ struct ParallelScan
 	TaskReaderCounters counters;	/* totals of finished workers */
 	IoCounters	io;				/* their I/O */
 	uint64		plan_bytes;		/* the part of it that was for metadata */
-	bool		has_unused_rows;	/* see text_scan_has_report() */
 
 	char		texts[FLEXIBLE_ARRAY_MEMBER];	/* packed handle, ref name */
 };
@@ -224,8 +222,6 @@ collect_counters(dsm_segment *segment, Datum arg)
 	scan->totals.plan_bytes += scan->sharing.shared->plan_bytes;
 	if (!io_stats_are_shared())
 		io_stats_add(scan->sharing.shared->server_oid, &scan->sharing.shared->io);
-	if (scan->sharing.shared->has_unused_rows)
-		text_scan_report_unused_rows();
 	scan->sharing.shared = NULL;
 	scan->sharing.segment = NULL;
 }
@@ -394,7 +390,6 @@ lakeInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc,
 	scan->startup.leader_selector = selector;
 	scan->startup.leader_handle = handle;
 	scan->startup.is_postponed = true;
-	text_scan_defer_report();
 }
 
 void
@@ -413,7 +408,6 @@ lakeShutdownForeignScan(ForeignScanState *node)
 	scan_add_counters(&parallel->counters, &counters);
 	io_counters_add(&parallel->io, &io);
 	parallel->plan_bytes += scan->totals.plan_bytes;
-	parallel->has_unused_rows |= text_scan_has_report();
 	SpinLockRelease(&parallel->mutex);
 	scan->sharing.has_reported = true;
 }
