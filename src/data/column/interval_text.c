@@ -15,7 +15,7 @@
 #include "data/column/interval_text.h"
 
 #define INTERVAL_SIZE		12
-#define MICROS_PER_SECOND	INT64_C(1'000'000)
+#define MICROS_PER_SECOND	INT64_C(1000000)
 #define MICROS_PER_MINUTE	(60 * MICROS_PER_SECOND)
 #define MICROS_PER_HOUR		(60 * MICROS_PER_MINUTE)
 

@@ -120,7 +120,7 @@ static void apply_fields(LakeBytes buffer, Position vector, ParquetField *const 
 static void
 apply_duration(LakeBytes buffer, Position table, ParquetField *field)
 {
-	static const int32_t nanoseconds[] = {1'000'000'000, 1'000'000, 1'000, 1};
+	static const int32_t nanoseconds[] = {1000000000, 1000000, 1000, 1};
 	Position	type = child(buffer, table, FIELD_TYPE);
 	uint32_t	unit = scalar_member(buffer, type, DURATION_UNIT, 2, UNIT_MILLISECOND);
 	bool		is_number = field->logical == PARQUET_LOGICAL_NONE ||
