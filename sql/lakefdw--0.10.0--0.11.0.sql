@@ -33,7 +33,8 @@ COMMENT ON FUNCTION lake.abandon_mirror(regclass) IS
 --
 
 -- The repair of a schema must not omit a dropped partition.
-ALTER TABLE lake_private.dropped_tables ADD parent oid, ADD dropped_by text;
+ALTER TABLE lake_private.dropped_tables ADD parent oid, ADD dropped_by text,
+  ADD was_lowest boolean;
 
 --
 -- Copies and restores

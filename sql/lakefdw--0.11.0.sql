@@ -1199,7 +1199,8 @@ CREATE TABLE lake_private.dropped_tables (
   options text[] NOT NULL,
   script text[] NOT NULL,
   parent oid,
-  dropped_by text
+  dropped_by text,
+  was_lowest boolean
 );
 COMMENT ON TABLE lake_private.dropped_tables IS
   'internal: the definitions of dropped managed tables';

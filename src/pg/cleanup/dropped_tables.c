@@ -40,6 +40,7 @@ enum
 	DROPPED_SCRIPT,
 	DROPPED_PARENT,
 	DROPPED_BY,
+	DROPPED_WAS_LOWEST,
 	DROPPED_COLUMNS
 };
 
@@ -76,7 +77,8 @@ dropped_table_record(DroppedTable *table)
 		[DROPPED_OPTIONS] = table->options,
 		[DROPPED_SCRIPT] = table->script,
 		[DROPPED_PARENT] = ObjectIdGetDatum(table->parent),
-		[DROPPED_BY] = CStringGetTextDatum(GetUserNameFromId(GetSessionUserId(), false))
+		[DROPPED_BY] = CStringGetTextDatum(GetUserNameFromId(GetSessionUserId(), false)),
+		[DROPPED_WAS_LOWEST] = BoolGetDatum(table->was_lowest)
 	};
 
 	CommandCounterIncrement();
@@ -106,8 +108,9 @@ compare_times(const ListCell *a, const ListCell *b)
 									((const DroppedTable *) lfirst(b))->dropped_at);
 }
 
-List *
-dropped_tables_list(const char *schema, const char *name)
+/* The conditions come first, because reading the queue is expensive. */
+static List *
+list_tables(const char *schema, const char *name, TimestampTz since)
 {
 	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
 	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
@@ -125,7 +128,8 @@ dropped_tables_list(const char *schema, const char *name)
 		table.name = pstrdup(NameStr(*DatumGetName(values[DROPPED_NAME])));
 		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
 		if ((schema != NULL && strcmp(table.schema, schema) != 0) ||
-			(name != NULL && strcmp(table.name, name) != 0) || !read_queue(values, &table))
+			(name != NULL && strcmp(table.name, name) != 0) ||
+			DatumGetTimestampTz(values[DROPPED_AT]) <= since || !read_queue(values, &table))
 			continue;
 		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
 		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
@@ -133,11 +137,24 @@ dropped_tables_list(const char *schema, const char *name)
 		if (!nulls[DROPPED_PARENT])
 			table.parent = DatumGetObjectId(values[DROPPED_PARENT]);
 		table.dropped_by = nulls[DROPPED_BY] ? NULL : TextDatumGetCString(values[DROPPED_BY]);
+		table.was_lowest = !nulls[DROPPED_WAS_LOWEST] && DatumGetBool(values[DROPPED_WAS_LOWEST]);
 		tables = lappend_copy(tables, table);
 	}
 	table_close(rel, NoLock);
 	list_sort(tables, compare_times);
 	return tables;
+}
+
+List *
+dropped_tables_list(const char *schema, const char *name)
+{
+	return list_tables(schema, name, DT_NOBEGIN);
+}
+
+List *
+dropped_tables_since(TimestampTz since)
+{
+	return list_tables(NULL, NULL, since);
 }
 
 DroppedTable *

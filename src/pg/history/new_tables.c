@@ -4,7 +4,8 @@
  * Emptying them would destroy the copies that a user saves before a repair.  But a new table must
  * not be omitted if queries from before that time would now read it: if it is a partition, or if it
  * was only empty.  Likewise, a dropped table must not be omitted if such queries would miss its
- * rows, because it was a partition or another table has taken its name.
+ * rows, because it was a partition or another table has taken its name.  The exception is
+ * ordinary retention, which drops the lowest range partition after it has stopped changing.
  */
 #include "postgres.h"
 
@@ -38,6 +39,7 @@ typedef struct DroppedHistory
 	const DroppedTable *dropped;
 	TimestampTz since;
 	bool		is_new;
+	bool		is_unchanged;	/* since that time? */
 } DroppedHistory;
 
 /* Returns a time in milliseconds since 1970. */
@@ -141,7 +143,7 @@ may_have_been_empty(const LakeRelation *relation, TimestampTz since)
 	return count > 0 && ((int64) count >= limit || log[0].timestamp_ms <= to_milliseconds(since));
 }
 
-/* lake_try callback that sets DroppedHistory.is_new. */
+/* lake_try callback that sets the results in a DroppedHistory. */
 static void
 examine_dropped(void *arg)
 {
@@ -152,15 +154,18 @@ examine_dropped(void *arg)
 
 	old->is_new = is_first_written_after(table, registry_open_server(server->serverid, NULL)->store,
 										 old->since);
+	old->is_unchanged = table->current_snapshot != NULL &&
+		table->current_snapshot->timestamp_ms <= to_milliseconds(old->since);
 }
 
-/* Has a table been dropped since a time, at which it may have had rows? */
-static bool
-is_lost_since(const DroppedTable *dropped, TimestampTz since)
+/* Examines the history of a dropped table.  If that is unreadable, both results are false. */
+static DroppedHistory
+read_dropped(const DroppedTable *dropped, TimestampTz since)
 {
 	DroppedHistory old = {.dropped = dropped, .since = since};
 
-	return dropped->dropped_at > since && (lake_try(examine_dropped, &old) != NULL || !old.is_new);
+	(void) lake_try(examine_dropped, &old);
+	return old;
 }
 
 void
@@ -218,30 +223,46 @@ is_replaced_in(const DroppedTable *dropped, Oid schema)
 		is_lake_foreign_table(get_relname_relid(dropped->name, schema));
 }
 
+/* Refuses to omit a dropped table, which was a partition unless another has taken its name. */
+[[noreturn]] static void
+throw_lost(const DroppedTable *dropped, const char *name, bool is_replaced)
+{
+	if (is_replaced)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo the changes of table \"%s\", which has been dropped and created again",
+					   name),
+				errhint("Rename the new table, and have the owner call lake.undrop_table(%s, '%s'). To keep the new table instead, move it to another schema for the call.",
+						quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot undo the changes of partition \"%s\", which has been dropped since",
+				   name),
+			errdetail("Table \"%s\" would lack its rows.", get_rel_name(dropped->parent)),
+			errhint("Have the owner call lake.undrop_table(%s, '%s'), and attach the partition. To do without it, drop it again after the call.",
+					quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
+}
+
 void
 dropped_tables_check_omission(Oid schema, const CommitSelection *selection)
 {
-	foreach_ptr(const DroppedTable, dropped, dropped_tables_list(NULL, NULL))
+	foreach_ptr(const DroppedTable, dropped, dropped_tables_since(selection->since))
 	{
 		const char *name = quote_qualified_identifier(dropped->schema, dropped->name);
 		bool		is_replaced = is_replaced_in(dropped, schema);
+		DroppedHistory old;
 
 		if (!(is_replaced || was_partition_in(dropped, schema)) ||
-			!selects_drop(selection, dropped) || !is_lost_since(dropped, selection->since))
+			!selects_drop(selection, dropped))
 			continue;
-		if (is_replaced)
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("cannot undo the changes of table \"%s\", which has been dropped and created again",
-						   name),
-					errhint("Rename the new table, and have the owner call lake.undrop_table(%s, '%s'). To keep the new table instead, move it to another schema for the call.",
-							quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot undo the changes of partition \"%s\", which has been dropped since",
-					   name),
-				errdetail("Table \"%s\" would lack its rows.", get_rel_name(dropped->parent)),
-				errhint("Have the owner call lake.undrop_table(%s, '%s'), and attach the partition. To do without it, drop it again after the call.",
-						quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
+		old = read_dropped(dropped, selection->since);
+		if (!old.is_new && (is_replaced || !dropped->was_lowest || !old.is_unchanged))
+			throw_lost(dropped, name, is_replaced);
+
+		/* The caller warns of the tables in the schema itself. */
+		if (!old.is_new && strcmp(dropped->schema, get_namespace_name(schema)) != 0)
+			ereport(WARNING,
+					errmsg("omitting table \"%s\", which has been dropped since", name),
+					errhint("Its owner can bring it back with lake.undrop_table()."));
 	}
 }

@@ -21,7 +21,8 @@ extern void new_table_check_omission(const LakeRelation *relation, TimestampTz s
 
 /*
  * Raises 55000 if the selected role has, in the selected period, dropped a recoverable table that
- * was a partition of one of a schema's tables, or whose name one of them has taken.
+ * was a partition of one of a schema's tables, or whose name one of them has taken.  The lowest
+ * range partition is exempt if it had no commit in that period.
  */
 extern void dropped_tables_check_omission(Oid schema, const CommitSelection *selection);
 

@@ -28,6 +28,8 @@
 #include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
+#include "partitioning/partbounds.h"
+#include "partitioning/partdesc.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -236,6 +238,24 @@ table_of(Oid class_id, Oid object_id)
 	}
 }
 
+/* Is a partition the lowest of several ranges?  False if we would have to wait for the parent. */
+static bool
+is_lowest_range(Oid relid, Oid parent)
+{
+	Relation	rel;
+	PartitionDesc partitions;
+	bool		is_lowest;
+
+	if (!ConditionalLockRelationOid(parent, AccessShareLock))
+		return false;
+	rel = relation_open(parent, NoLock);
+	partitions = RelationGetPartitionDesc(rel, false);
+	is_lowest = partitions->nparts > 1 && partitions->oids[0] == relid &&
+		partitions->boundinfo->strategy == PARTITION_STRATEGY_RANGE;
+	relation_close(rel, AccessShareLock);
+	return is_lowest;
+}
+
 /* lake_try callback: fills a SavedTable. */
 static void
 read_definition(void *arg)
@@ -266,7 +286,10 @@ read_definition(void *arg)
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
 	if (get_rel_relispartition(saved->relid))
+	{
 		saved->table.parent = get_partition_parent(saved->relid, true);
+		saved->table.was_lowest = is_lowest_range(saved->relid, saved->table.parent);
+	}
 	foreach_ptr(const ObjectAddress, object, objects)
 		saved->objects = lappend_copy(saved->objects, *object);
 	saved->is_committed = !is_new_table(saved->relid) && (log == NULL || !log->link.is_evolved);
