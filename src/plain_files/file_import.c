@@ -312,7 +312,7 @@ check_unit(FileImport *import, const LakeField *field, const ParquetField *sourc
 	LakeBytes	key = {(const uint8_t *) &field->id, sizeof field->id};
 	const int32_t *unit = bytes_map_find(&import->units, key);
 
-	if (unit == NULL && source->duration_unit != 0)
+	if (unit == NULL)
 	{
 		DurationField found = {
 			field->id, source->duration_unit, lake_strdup(import->arena, import->location)

@@ -8,11 +8,11 @@
 #include "runtime/array.h"
 #include "table/format.h"
 
-/* A field of the table that counts the durations of files */
+/* A field of the table and the unit of its durations in the files */
 typedef struct DurationField
 {
 	int32_t		id;
-	int32_t		unit;			/* in nanoseconds */
+	int32_t		unit;			/* in nanoseconds, or 0 for other values */
 	const char *location;		/* of the first such file */
 } DurationField;
 
@@ -23,7 +23,7 @@ DurationFields;
  * Returns one WrittenFile for each listed file, in arena, with the metrics and
  * the partition that its footer and location imply.  The result borrows
  * write->spec.  mapping is the name mapping that the table will have.
- * Appends the fields that have durations to *durations.
+ * Appends the units of the files' fields to *durations.
  *
  * Throws INVALID, naming the file, unless it fits write->schema and provably
  * belongs to one partition.

@@ -148,6 +148,8 @@ mixed_type(const FileMerge *merge, const LakeType *a, const LakeType *b)
 	else
 	{
 		type.kind = LAKE_UNSUPPORTED;
+		if (a->duration_unit != 0 || b->duration_unit != 0)
+			type.duration_unit = DURATION_UNITS_DIFFER;
 		type.name = lake_printf(merge->inference->arena, "%s (%s in other files)",
 								type_name(merge->scratch, a), type_name(merge->scratch, b));
 	}

@@ -4,6 +4,7 @@ import datetime
 import random
 
 import duckdb
+import psycopg2.errors
 import pyarrow as pa
 
 from checks import check_equal
@@ -53,6 +54,8 @@ def check_units(db):
     db.refuse(f"SELECT lake.add_files('added', '{url}')", "22023", "same unit")
     db.run(f"SELECT lake.add_files('added', '{url}s.parquet')")
     db.refuse(f"SELECT lake.add_files('added', '{url}ms.parquet')", "22023", "same unit of time as in earlier files")
+    plain = db.write("mixed/plain.parquet", {"id": [1], "took": [90]})
+    db.refuse(f"SELECT lake.add_files('added', '{plain}')", "22023", "It has no unit")
     db.run(f"""DELETE FROM added; SELECT lake.unset_properties('added', '{{lakefdw.duration-unit.2}}');
         SELECT lake.add_files('added', '{url}ms.parquet')""")
     for kind in "bigint", "numeric", "double precision":
@@ -86,6 +89,19 @@ def check_refusals(db):
     db.refuse(f"COPY copied (took) FROM '{url}'", "42804", "multiply")
 
 
+def check_mixed(db):
+    """No table is inferred from durations beside plain numbers."""
+    db.write("mixed/unit.parquet", {"id": [2], "took": pa.array([90], pa.duration("ms"))})
+    try:
+        db.map("mixed", "", "mixed")
+    except psycopg2.errors.FeatureNotSupported as error:
+        check_equal("error", error.diag.message_primary, 'column "took" has durations in only some files')
+    else:
+        raise AssertionError("the column was skipped")
+    db.map("mixed", "id int", "mixed")
+    db.expect("SELECT sum(id) FROM mixed", 3)
+
+
 def check_intervals(db):
     path = db.directory / "intervals.parquet"
     spans = "[INTERVAL '14 months 3 days 4.005 seconds', NULL, INTERVAL 0 DAY]"
@@ -98,4 +114,5 @@ def check_all(db):
     check_units(db)
     check_nested(db)
     check_refusals(db)
+    check_mixed(db)
     check_intervals(db)

@@ -102,6 +102,10 @@ def check_text_exports(db):
         url = f"file://{db.directory}/drawn.{extension}"
         db.run(f"COPY drawn TO '{url}'; CREATE TABLE from_{extension} (LIKE drawn); COPY from_{extension} FROM '{url}'")
     db.same("an export", "drawn", "from_json", "from_csv")
+    export = f"COPY (SELECT {{}} FROM drawn) TO 'file://{db.directory}/rows.json'"
+    for column in "row(id, g)", "ARRAY[row(row(g))]":
+        db.refuse(export.format(column), "0A000", "anonymous row")
+    db.run(export.format("row(id, g::text)"))
 
 
 def check_geoparquet(db):

@@ -10,8 +10,11 @@
 #include "commands/copy.h"
 #include "funcapi.h"
 #include "mb/pg_wchar.h"
+#include "miscadmin.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/typcache.h"
 
 #include "pg/copy/export_text.h"
 #include "pg/datum/adapters/extension_type.h"
@@ -79,6 +82,48 @@ export_json_create(TupleDesc desc)
 	return export;
 }
 
+/*
+ * Raises 0A000 if an anonymous row, or an array of such rows, contains a geometry.  Only the value
+ * shows that, and by then its column can no longer become a string.
+ */
+static void
+check_anonymous_rows(Datum value, Oid type, const char *column)
+{
+	bool		is_null;
+
+	check_stack_depth();
+	if (type == RECORDARRAYOID)
+	{
+		ArrayIterator rows = array_create_iterator(DatumGetArrayTypeP(value), 0, NULL);
+
+		while (array_iterate(rows, &value, &is_null))
+		{
+			if (!is_null)
+				check_anonymous_rows(value, RECORDOID, column);
+		}
+	}
+	else if (type == RECORDOID)
+	{
+		HeapTupleHeader row = DatumGetHeapTupleHeader(value);
+		TupleDesc	desc = lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(row),
+												  HeapTupleHeaderGetTypMod(row));
+
+		for (int i = 0; i < desc->natts; i++)
+		{
+			value = GetAttributeByNum(row, i + 1, &is_null);
+			if (!is_null)
+				check_anonymous_rows(value, TupleDescAttr(desc, i)->atttypid, column);
+		}
+		ReleaseTupleDesc(desc);
+	}
+	else if (type >= FirstNormalObjectId && has_geometry(type))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot export a geometry in an anonymous row of column \"%s\" to JSON",
+					   column),
+				errhint("Cast the geometry to text."));
+}
+
 static HeapTuple
 form_row(const JsonExport *export, TupleTableSlot *slot)
 {
@@ -86,7 +131,12 @@ form_row(const JsonExport *export, TupleTableSlot *slot)
 
 	for (int i = 0; i < export->desc->natts; i++)
 	{
+		Form_pg_attribute column = TupleDescAttr(export->desc, i);
+
 		values[i] = slot->tts_values[i];
+		if (!slot->tts_isnull[i] &&
+			(column->atttypid == RECORDOID || column->atttypid == RECORDARRAYOID))
+			check_anonymous_rows(values[i], column->atttypid, NameStr(column->attname));
 		if (export->functions[i] != NULL && !slot->tts_isnull[i])
 			values[i] = CStringGetTextDatum(OutputFunctionCall(export->functions[i], values[i]));
 	}

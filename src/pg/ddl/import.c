@@ -141,6 +141,20 @@ column_type(const LakeTable *table, const LakeField *field, const char *table_na
 	return type == NULL ? NULL : psprintf("%s%s", type_schema(type), type);
 }
 
+/* Raises 0A000 if a column, at any depth, has durations in only some of its files. */
+static void
+reject_mixed_durations(const LakeType *type, const char *column)
+{
+	if (type->kind == LAKE_UNSUPPORTED && type->duration_unit != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("column \"%s\" has durations in only some files", column),
+				errdetail("Its type is %s.", name_from_lake(type->name)),
+				errhint("Create a foreign table for each kind of files, or declare only the other columns."));
+	for (int i = 0; lake_type_is_nested(type) && i < type->field_count; i++)
+		reject_mixed_durations(type->fields[i].type, column);
+}
+
 /* Returns the importable columns, and emits a notice for each other one. */
 static ImportColumn *
 list_columns(const LakeTable *table, const LakeSchema *schema, const char *table_name,
@@ -164,6 +178,7 @@ list_columns(const LakeTable *table, const LakeSchema *schema, const char *table
 		column->not_null = field->required;
 		column->field_id = field->id;
 		column->field = field;
+		reject_mixed_durations(field->type, column->lake_name);
 		reason = reason_to_skip(column, columns, n, field);
 		if (reason == NULL)
 			n++;

@@ -176,6 +176,8 @@ check_units(const AddedFiles *added)
 				errmsg("cannot add file \"%s\": column \"%s\" does not have the same unit of time as in earlier files",
 					   redact_paths(pstrdup(name_from_lake(field->location))),
 					   name_from_lake(lake_schema_path(arena, added->table->schema, field->id))),
+				field->unit == 0 ?
+				errdetail("It has no unit, and theirs is %s ns.", name_from_lake(recorded.value)) :
 				errdetail("Its unit is %d ns, and theirs is %s ns.",
 						  field->unit, name_from_lake(recorded.value)),
 				errhint("Insert converted rows from a foreign table instead. If the table no longer has counts of the earlier unit, remove table property \"%s\" with lake.unset_properties().",
@@ -191,7 +193,10 @@ set_properties(LakeArena *arena, const AddedFiles *added, CommitOptions *commit)
 
 	memcpy(pairs, added->properties, sizeof added->properties);
 	for (size_t i = 0; i < added->durations.count; i++)
-		pairs[count++] = unit_property(arena, &added->durations.items[i]);
+	{
+		if (added->durations.items[i].unit != 0)
+			pairs[count++] = unit_property(arena, &added->durations.items[i]);
+	}
 	commit->properties = pairs;
 	commit->property_count = count;
 }
