@@ -50,6 +50,9 @@ $node->safe_psql('live', "CREATE TABLE idle (LIKE t INCLUDING ALL); CREATE TABLE
 	CALL lake.refresh_mirrors();
 	INSERT INTO t VALUES (3, '2900-01-01'); INSERT INTO tiered VALUES (3, '2900-01-01')");
 $node->safe_psql('postgres', 'CREATE DATABASE copied TEMPLATE live');
+like(sql('copied', 'BEGIN; CREATE SCHEMA gone; ALTER TABLE t SET SCHEMA gone; DROP SCHEMA gone CASCADE'),
+	qr/cannot be written to mirror "t_lake".*HINT: .*lake.abandon_mirror/s,
+	'an indirect drop in a copy has the same hint');
 foreach my $source (qw(t tiered))
 {
 	like(sql('copied', "DROP TABLE $source"),

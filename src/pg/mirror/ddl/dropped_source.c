@@ -185,6 +185,8 @@ dropped_source_check(const Mirror *mirror)
 	else
 		is_complete = !lacks_changes(mirror);
 
+	if (!is_complete && !mirror_may_write(mirror) && lacks_changes(mirror))
+		throw_in_copy(mirror);
 	if (!is_complete)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
