@@ -30,9 +30,6 @@
 /* This exceeds every usable scale, so that Max() passes it on. */
 #define UNKNOWN_SCALE	(DECIMAL_MAX_PRECISION + 1)
 
-/* PostgreSQL computes at least as many significant digits of a quotient. */
-#define QUOTIENT_SCALE	16
-
 /* This leaves room for any bigint before the point. */
 #define PRODUCT_SCALE	18
 
@@ -130,8 +127,7 @@ quotient_scale(List *args, List *queries, Derivation *found)
 		return UNKNOWN_SCALE;
 	found->has_quotient = true;
 	scale = highest_scale(args, queries, found);
-	scale += known_precision(divisor) - expression_scale(divisor, queries, found);
-	return Max(scale, QUOTIENT_SCALE);
+	return scale + known_precision(divisor) - expression_scale(divisor, queries, found) - 1;
 }
 
 /* Handles operators, aggregates and window functions too. */

@@ -141,17 +141,11 @@ lakefdw_refuse_default(PG_FUNCTION_ARGS)
 }
 
 char *
-import_default_literal(const LakeField *field, const char *type_name)
+import_default_literal(const LakeField *field, Oid type_oid, int32 typmod)
 {
-	Oid			type_oid;
-	int32		typmod;
 	ErrorData  *error;
 
-	if (field->write_default == NULL)
-		return NULL;
-	/* The last argument is a bool in 15 and a pointer in later versions. */
-	parseTypeString(type_name, &type_oid, &typmod, 0);
-	return default_literal(field, type_oid, typmod, &error);
+	return field->write_default == NULL ? NULL : default_literal(field, type_oid, typmod, &error);
 }
 
 char *
@@ -162,6 +156,7 @@ import_default_expression(const LakeField *field, const char *type_name)
 
 	if (field->write_default == NULL)
 		return NULL;
+	/* The last argument is a bool in 15 and a pointer in later versions. */
 	parseTypeString(type_name, &type_oid, &typmod, 0);
 	return default_expression(field, type_oid, typmod);
 }

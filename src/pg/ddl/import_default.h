@@ -10,11 +10,10 @@
 
 /*
  * Returns the field's write-default as a palloc'd SQL literal for a column of
- * the SQL type type_name, or NULL if there is none.  A default that is invalid
+ * the given type, or NULL if there is none.  A default that is invalid
  * or has no exact value in that type also yields NULL.
  */
-extern char *import_default_literal(const LakeField *field,
-									const char *type_name);
+extern char *import_default_literal(const LakeField *field, Oid type_oid, int32 typmod);
 
 /*
  * Likewise, but for such a default returns an expression that raises an error, so that the table

@@ -706,7 +706,7 @@ definition_add_column(Oid relid, const DefinedColumn *column, LakeJson *fill)
 	char	   *sql;
 
 	field.write_default = fill;
-	literal = import_default_literal(&field, format_type_with_typemod(type, typmod));
+	literal = import_default_literal(&field, type, typmod);
 	if (fill != NULL && literal == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
