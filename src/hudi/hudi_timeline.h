@@ -41,8 +41,9 @@ typedef struct HudiTimeline
 	int64_t		first_active;
 
 	/*
-	 * The oldest pending write that would be ordered before a completed commit, or INT64_MAX.
-	 * That happens before table version 8, where commits are ordered by their start.
+	 * The oldest pending write that would be ordered before a completed
+	 * commit, or INT64_MAX. That happens before table version 8, where
+	 * commits are ordered by their start.
 	 */
 	int64_t		overtaken;
 } HudiTimeline;

@@ -69,8 +69,9 @@ typedef struct InputFile
 
 	/*
 	 * Does the object have "Content-Encoding: gzip"?  That is known if it was
-	 * opened without its size.  Reads return the stored bytes, and fail unless
-	 * lake_file_open_stream() has set accepts_gzip or the name announces gzip.
+	 * opened without its size.  Reads return the stored bytes, and fail
+	 * unless lake_file_open_stream() has set accepts_gzip or the name
+	 * announces gzip.
 	 */
 	bool		is_gzip_encoded;
 	bool		accepts_gzip;

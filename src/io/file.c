@@ -286,7 +286,10 @@ lake_file_open_stream(ObjectStore *store, LakeArena *arena, const char *location
 	if (file == NULL)
 		throw_missing(store, arena, location, "file");
 
-	/* The response had another ETag than the listing.  A conditional read finds out why. */
+	/*
+	 * The response had another ETag than the listing.  A conditional read
+	 * finds out why.
+	 */
 	if (is_listed && file->etag == NULL && !file->is_gzip_encoded)
 		return lake_file_open(store, arena, location, "file");
 	file->accepts_gzip = file->is_gzip_encoded;

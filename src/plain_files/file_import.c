@@ -40,7 +40,8 @@ typedef struct FileImport
 	LakeArena  *arena;
 	const WriteOptions *write;
 	const WrittenFile **files;
-	BytesMap	units;			/* from a field's id to its duration_unit in the first file */
+	BytesMap	units;			/* from a field's id to its duration_unit in
+								 * the first file */
 	DurationFields *durations;
 
 	/* the current file */

@@ -42,11 +42,15 @@ typedef struct Spelling
 
 typedef struct SpelledValue
 {
-	unsigned	readings;		/* all that it has, or 0 if it is not of its kind */
+	unsigned	readings;		/* all that it has, or 0 if it is not of its
+								 * kind */
 	bool		is_ambiguous;	/* do the possible ones differ? */
 	bool		has_short_year;
 
-	/* By the first possible reading, as -1234.5e3 or 2024-03-04 09:05, or else empty */
+	/*
+	 * By the first possible reading, as -1234.5e3 or 2024-03-04 09:05, or
+	 * else empty
+	 */
 	char		plain[SPELLING_MAX_LENGTH + 16];
 } SpelledValue;
 

@@ -83,7 +83,8 @@ typedef struct CommitReport
 	bool		is_conflict;	/* the server blames a concurrent change */
 	bool		may_be_conflict;	/* likewise, if the table has changed */
 	bool		had_transient_error;	/* such as throttling */
-	bool		has_lost_answer;	/* did it refuse only a repeat of the request? */
+	bool		has_lost_answer;	/* did it refuse only a repeat of the
+									 * request? */
 } CommitReport;
 
 /* A change to one catalog entry.  Zero it once, and reuse it for retries. */
@@ -312,7 +313,10 @@ typedef struct CatalogOps
 	CommitResult (*drop_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
 								const LakeTable *expected, bool purge, TableHandle *last);
 
-	/* Optional: throw unless a table's files are its own, so that the host may purge them. */
+	/*
+	 * Optional: throw unless a table's files are its own, so that the host
+	 * may purge them.
+	 */
 	void		(*check_purge) (Catalog *catalog, LakeArena *arena, TableIdent ident);
 
 	/*

@@ -183,7 +183,8 @@ typedef struct ChangeSet
 	 */
 	int64_t		base_snapshot_id;
 	int64_t		base_sequence_number;
-	const struct LakeTable *base_table; /* their version; needed only for TRUNCATE */
+	const struct LakeTable *base_table; /* their version; needed only for
+										 * TRUNCATE */
 	int			read_count;
 	const ChangeRead *reads;
 

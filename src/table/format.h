@@ -44,7 +44,8 @@ typedef struct LakeSnapshot
 	int64_t		timestamp_ms;	/* since 1970 UTC */
 	int32_t		schema_id;		/* -1 if unknown */
 	const char *operation;		/* NULL if unknown */
-	bool		is_unsettled;	/* can a pending commit still become an ancestor? */
+	bool		is_unsettled;	/* can a pending commit still become an
+								 * ancestor? */
 	/* totals from the snapshot summary; -1 if absent */
 	int64_t		total_records;
 	int64_t		total_data_files;

@@ -73,8 +73,8 @@ typedef struct LakeType
 	bool		is_interval;
 
 	/*
-	 * The unit of those durations in nanoseconds, DURATION_UNITS_DIFFER, or 0.
-	 * A LAKE_LONG that has one reads only durations of that unit.
+	 * The unit of those durations in nanoseconds, DURATION_UNITS_DIFFER, or
+	 * 0. A LAKE_LONG that has one reads only durations of that unit.
 	 */
 	int32_t		duration_unit;
 

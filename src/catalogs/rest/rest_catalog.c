@@ -242,7 +242,10 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 	}
 	response = rest_call(client, arena, "POST", "namespaces", body);
 
-	/* A repeat usually conflicts with its own first attempt.  The namespace exists anyway. */
+	/*
+	 * A repeat usually conflicts with its own first attempt.  The namespace
+	 * exists anyway.
+	 */
 	if (response->status == 409)
 		return response->is_ambiguous;
 	rest_check_change(client, arena, response, "create namespace", name_space);
@@ -438,7 +441,10 @@ post_table(const Creation *creation, TableCommit *commit)
 	const HttpResponse *response = send_creation(client, arena, commit, proposal);
 	RestTable	created;
 
-	/* A repeat can be refused because the first attempt has created the table. */
+	/*
+	 * A repeat can be refused because the first attempt has created the
+	 * table.
+	 */
 	if (response->is_ambiguous)
 		rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
 	else if (proposal != NULL && !needs_location &&

@@ -469,7 +469,8 @@ typedef struct HiddenSet
 	DeleteKeys *keys;
 	LakeBuffer	key_hashes;		/* a uint64_t for each key */
 	LakeValue  *bounds;			/* each field's least and greatest value */
-	bool		lacks_bounds;	/* because of a NULL, or a type without an order */
+	bool		lacks_bounds;	/* because of a NULL, or a type without an
+								 * order */
 
 	/* Set by hidden_keys_finish() */
 	KeyProbe   *probe;
@@ -539,7 +540,8 @@ flatten_list(FlatList *flat, const LakeVector *list, const uint32_t *rows, uint3
 		flat->values[rows[i]] =
 			(LakeBytes) {flat->elements.data + start, flat->elements.len - start};
 	}
-	return (LakeVector) {
+	return (LakeVector)
+	{
 		.layout = VECTOR_BYTES, .count = list->count, .nulls = list->nulls, .values = flat->values
 	};
 }

@@ -51,7 +51,8 @@ extern void key_probe_mark(KeyProbe *probe, const LakeVector *parts,
 typedef struct HiddenKeys
 {
 	int			field_count;
-	const LakeField *const *fields; /* top-level; primitives or lists of numbers */
+	const LakeField *const *fields; /* top-level; primitives or lists of
+									 * numbers */
 	const Predicate *range;		/* true for every key; NULL if unknown */
 	struct HiddenSet *set;
 } HiddenKeys;

@@ -94,7 +94,10 @@ const KeyValue delta_footer_entry = {"org.apache.spark.version", "3.1.0"};
 bool
 delta_find_codec(const char *name, LakeCodec *codec)
 {
-	/* Readers take the codec from the file, so the deprecated "lz4" can be its successor. */
+	/*
+	 * Readers take the codec from the file, so the deprecated "lz4" can be
+	 * its successor.
+	 */
 	static const struct
 	{
 		const char *name;

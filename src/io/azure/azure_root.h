@@ -12,7 +12,8 @@ typedef struct AzureRoot
 	const char *container;
 	const char *label;
 	const char *domain;
-	const char *account;		/* the label, or "onelake" for any of its hosts */
+	const char *account;		/* the label, or "onelake" for any of its
+								 * hosts */
 	bool		is_onelake;
 } AzureRoot;
 

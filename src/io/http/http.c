@@ -270,7 +270,10 @@ needs_retry(HttpCall *call)
 		response->status != 419)
 		call->had_transient_error = response->had_transient_error = true;
 
-	/* A service needs time to add capacity, so only the deadline limits the wait. */
+	/*
+	 * A service needs time to add capacity, so only the deadline limits the
+	 * wait.
+	 */
 	call->free_attempts += retry == HTTP_THROTTLED && call->outlasts_throttling;
 	return call->attempts - call->free_attempts < call->options.max_attempts;
 }

@@ -346,7 +346,10 @@ complete_upload(RemoteOutput *output)
 		remote_fetch_head(output->base.backend, scratch, call->path, 1, &head) &&
 		head.status.size == output->base.size;
 
-	/* In Azure, the upload that takes a name discards the parts of its rivals. */
+	/*
+	 * In Azure, the upload that takes a name discards the parts of its
+	 * rivals.
+	 */
 	is_gone = call->response->status == 400 && !call->response->is_ambiguous;
 	if (is_gone && output->base.is_exclusive &&
 		remote_fetch_head(output->base.backend, scratch, call->path, 1, &head))

@@ -54,7 +54,10 @@ skip_line(LineScan *scan, const char *at)
 	bool		is_csv = compat_copy_is_csv(scan->options);
 	uint64		lines = 1;
 
-	/* An empty line stays with the next, whose meaning it can change; see text_file.h. */
+	/*
+	 * An empty line stays with the next, whose meaning it can change; see
+	 * text_file.h.
+	 */
 	for (; is_csv && scan->line_end == EOL_NL && at[*at == '\r'] == '\n'; lines++)
 		at += 1 + (*at == '\r');
 	if (at[0] == '\\' && at[1] == '.')

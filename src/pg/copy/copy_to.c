@@ -301,7 +301,10 @@ copy_to_run(const UtilityCall *call, const CopyTarget *target)
 	ExportRequest *outer = copy_to_request; /* the planner can call functions */
 	int			nest_level = NewGUCNestLevel();
 
-	/* A file does not record the order of its dates, and must load back in any session. */
+	/*
+	 * A file does not record the order of its dates, and must load back in
+	 * any session.
+	 */
 	if (target->location != NULL && target->format <= COPY_FILE_CSV)
 		setting_override("datestyle", "ISO");
 	PG_TRY();

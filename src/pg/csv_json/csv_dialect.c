@@ -351,7 +351,10 @@ detect_header(const DialectTrial *trial)
 	HeaderVotes votes = count_votes(trial);
 	FirstLine	first = judge_first_line(trial, votes);
 
-	/* One code above numbers is a name, as in "region,Q1", unless the line has a sign of data. */
+	/*
+	 * One code above numbers is a name, as in "region,Q1", unless the line
+	 * has a sign of data.
+	 */
 	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.names == 1 && votes.codes == 1 &&
 		votes.identifiers + votes.repeats + votes.likely_values > 0)
 		first = FIRST_IS_UNCLEAR;

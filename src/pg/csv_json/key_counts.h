@@ -12,7 +12,8 @@ typedef struct KeyCount
 {
 	const char *name;
 	uint64		count;			/* of the records that have it */
-	uint32		kinds;			/* a bit for each kind of its values other than null */
+	uint32		kinds;			/* a bit for each kind of its values other
+								 * than null */
 } KeyCount;
 
 typedef struct KeyCounts

@@ -196,7 +196,10 @@ spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence,
 		total->ambiguous = first_witness(total->ambiguous, own->ambiguous, column);
 		total->preferred = first_witness(total->preferred, own->preferred, column);
 
-		/* A program that writes fractions as 1.200 would not write 3, but 3.000. */
+		/*
+		 * A program that writes fractions as 1.200 would not write 3, but
+		 * 3.000.
+		 */
 		if (own->has_small_integer)
 			total->ambiguous = first_witness(total->ambiguous, own->padded, column);
 	}

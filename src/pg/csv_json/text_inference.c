@@ -40,7 +40,8 @@ typedef enum LabelKind
 
 typedef struct ColumnSample
 {
-	Witness    *labels[LABEL_KINDS];	/* the first of each, which evidence omits */
+	Witness    *labels[LABEL_KINDS];	/* the first of each, which evidence
+										 * omits */
 	TypeEvidence evidence;
 	SpellingEvidence spelling;
 	JsonTokenType token;		/* JSON: the kind of its values */

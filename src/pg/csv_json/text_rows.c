@@ -235,7 +235,10 @@ map_by_name(TextRows *rows)
 	if (rows->is_header_exact)
 		check_exact_header(rows);
 
-	/* With rejects_unknown, the error of check_unmatched() makes the caller infer again. */
+	/*
+	 * With rejects_unknown, the error of check_unmatched() makes the caller
+	 * infer again.
+	 */
 	for (int i = 0; i < rows->count && !rows->rejects_unknown; i++)
 		types[i] = rows->columns[i].type;
 	positions = column_names_match_header(rows->keys, types, rows->count, names, width);

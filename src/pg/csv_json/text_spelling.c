@@ -78,13 +78,14 @@ text_spelling_of(List *options)
 	const char *delimiter = options_find_local(options, "delimiter");
 	unsigned	numbers = number_readings(options, thousands);
 	unsigned	dates = chosen_readings(options, "date_order", SPELLED_DATE, "DMY, MDY and YMD");
-
-	return (TextSpelling) {
+	TextSpelling spelling = {
 		.known = {numbers | dates, thousands},
 		.assumes_point = numbers == READINGS_OF_NUMBERS &&
-			(delimiter == NULL || strcmp(delimiter, ",") == 0),
+		(delimiter == NULL || strcmp(delimiter, ",") == 0),
 		.prefers_point = numbers == READINGS_OF_NUMBERS && !strings_equal(delimiter, ";")
 	};
+
+	return spelling;
 }
 
 void
@@ -112,7 +113,10 @@ void
 text_spelling_read(const Spelling *spelling, SpelledKind kind, const char *text,
 				   SpelledValue *value)
 {
-	/* A plain number is in ASCII, and a plain date keeps the other bytes as they are. */
+	/*
+	 * A plain number is in ASCII, and a plain date keeps the other bytes as
+	 * they are.
+	 */
 	if (kind == SPELLED_NUMBER && GetDatabaseEncoding() != PG_UTF8 &&
 		GetDatabaseEncoding() != PG_SQL_ASCII)
 		text = pg_server_to_any(text, strlen(text), PG_UTF8);
@@ -207,7 +211,10 @@ check_interval(const char *text)
 {
 	char	   *end;
 
-	/* Zero is the same in all units, and is how the SQL standard writes an empty interval. */
+	/*
+	 * Zero is the same in all units, and is how the SQL standard writes an
+	 * empty interval.
+	 */
 	if (strtod(text, &end) != 0 && spelling_is_digit(end[-1]) && end[strspn(end, " ")] == '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_DATETIME_FORMAT),

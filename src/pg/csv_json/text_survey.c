@@ -162,7 +162,10 @@ run_survey(const TextSurvey *survey, bool reads_all)
 		.fields = palloc0_array(SpellingEvidence, MaxHeapAttributeNumber),
 		.total.is_declared = true,
 
-		/* Between commas, a field such as "1,2" is more likely a list than a number. */
+		/*
+		 * Between commas, a field such as "1,2" is more likely a list than a
+		 * number.
+		 */
 		.uses_other_fields = !survey->is_json && delimiter != NULL && strcmp(delimiter, ",") != 0,
 		.reads_all = reads_all
 	};

@@ -108,7 +108,10 @@ put_number(VariantEncoder *encoder, Numeric number)
 	int			scale;
 	bool		is_decimal = to_decimal(number, &value, &scale);
 
-	/* Trailing zeros are not part of the value, so they must not prevent storing it. */
+	/*
+	 * Trailing zeros are not part of the value, so they must not prevent
+	 * storing it.
+	 */
 	if (!is_decimal)
 	{
 		number = DatumGetNumeric(DirectFunctionCall1(numeric_trim_scale, NumericGetDatum(number)));

@@ -54,7 +54,8 @@ typedef struct Attempt
 	bool		has_changed;	/* was a table found at another version? */
 	bool		is_retry;		/* does it repeat an open attempt? */
 	ErrorData  *refusal;		/* the catalog's reason, if it has given one */
-	bool		has_lost_answer;	/* to it, or to an attempt that it retries? */
+	bool		has_lost_answer;	/* to it, or to an attempt that it
+									 * retries? */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
