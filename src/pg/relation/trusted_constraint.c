@@ -14,6 +14,9 @@
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "nodes/makefuncs.h"
+#include "partitioning/partbounds.h"
+#include "partitioning/partdesc.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
@@ -136,6 +139,26 @@ trusted_partition_qual(Oid relid)
 	foreach(cell, ancestors)
 		table_close(lfirst(cell), NoLock);
 	return qual;
+}
+
+bool
+trusted_is_lowest_range(Oid relid, Oid parent)
+{
+	Relation	rel;
+	SavedIdentity caller;
+	PartitionDesc partitions;
+	bool		is_lowest;
+
+	if (!ConditionalLockRelationOid(parent, AccessShareLock))
+		return false;
+	rel = table_open(parent, NoLock);
+	caller = identity_reduce(rel->rd_rel->relowner);
+	partitions = RelationGetPartitionDesc(rel, false);
+	is_lowest = partitions->nparts > 1 && partitions->oids[0] == relid &&
+		partitions->boundinfo->strategy == PARTITION_STRATEGY_RANGE;
+	identity_restore(&caller);
+	table_close(rel, AccessShareLock);
+	return is_lowest;
 }
 
 List *

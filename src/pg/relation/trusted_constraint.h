@@ -45,6 +45,9 @@ extern Expr *trusted_partition_qual(Oid relid);
 /* Returns the same as a list of one TrustedConstraint, or NIL. */
 extern List *trusted_bound(Relation rel, TrustedKind kind);
 
+/* Is a partition the lowest of several ranges?  False if we would have to wait for the parent. */
+extern bool trusted_is_lowest_range(Oid relid, Oid parent);
+
 /*
  * Returns a palloc'd condition that is true for the rows that violate a constraint.
  * It refers to no virtual column.

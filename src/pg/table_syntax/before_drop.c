@@ -28,8 +28,6 @@
 #include "foreign/fdwapi.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
-#include "partitioning/partbounds.h"
-#include "partitioning/partdesc.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -46,6 +44,7 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/table_syntax/before_drop.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -238,24 +237,6 @@ table_of(Oid class_id, Oid object_id)
 	}
 }
 
-/* Is a partition the lowest of several ranges?  False if we would have to wait for the parent. */
-static bool
-is_lowest_range(Oid relid, Oid parent)
-{
-	Relation	rel;
-	PartitionDesc partitions;
-	bool		is_lowest;
-
-	if (!ConditionalLockRelationOid(parent, AccessShareLock))
-		return false;
-	rel = relation_open(parent, NoLock);
-	partitions = RelationGetPartitionDesc(rel, false);
-	is_lowest = partitions->nparts > 1 && partitions->oids[0] == relid &&
-		partitions->boundinfo->strategy == PARTITION_STRATEGY_RANGE;
-	relation_close(rel, AccessShareLock);
-	return is_lowest;
-}
-
 /* lake_try callback: fills a SavedTable. */
 static void
 read_definition(void *arg)
@@ -288,7 +269,7 @@ read_definition(void *arg)
 	if (get_rel_relispartition(saved->relid))
 	{
 		saved->table.parent = get_partition_parent(saved->relid, true);
-		saved->table.was_lowest = is_lowest_range(saved->relid, saved->table.parent);
+		saved->table.was_lowest = trusted_is_lowest_range(saved->relid, saved->table.parent);
 	}
 	foreach_ptr(const ObjectAddress, object, objects)
 		saved->objects = lappend_copy(saved->objects, *object);
