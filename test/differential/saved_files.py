@@ -64,7 +64,7 @@ def load(random):
     if options["format"] == "csv":
         text = csv_text(random, spelled, random.choice(",;\t|"))
     else:
-        text = "\n".join(json.dumps(dict(zip(COLUMNS, row)), ensure_ascii=False) for row in spelled)
+        text = "\n".join(json.dumps(dict(zip(COLUMNS, row, strict=True)), ensure_ascii=False) for row in spelled)
     if random.random() < 0.5:
         options["decimal_separator"] = number_style[0]
     if random.random() < 0.5:
@@ -72,7 +72,8 @@ def load(random):
     # With a year of two digits, even the last row has two readings.
     if random.random() < 0.5 or "%y" in date_pattern:
         options["date_order"] = order
-    values = ", ".join("(" + ", ".join(f"{literal(value)}::{type}" for value, type in zip(row, COLUMNS.values())) + ")"
+    values = ", ".join("(" + ", ".join(f"{literal(value)}::{type}"
+                                       for value, type in zip(row, COLUMNS.values(), strict=True)) + ")"
                        for row in rows)
     way = random.choice(["copy", "load_from", "foreign table"])
     return (f"first: CALL load_saved_file('t', '{way}', '\\x{text.encode(codec).hex()}', "

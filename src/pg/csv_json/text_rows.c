@@ -381,10 +381,10 @@ text_rows_input(TextRows *rows, int index)
 	char	   *text = rows->values[index];
 	char	   *plain;
 
-	if (text != NULL && text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
-		text[strspn(text, " ")] == '\0')
+	if (text == NULL || (text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
+						 text[strspn(text, " ")] == '\0'))
 		return NULL;
-	if (column->is_time && text != NULL)
+	if (column->is_time)
 		text_spelling_check_unit(column->type, text);
 	if (!is_spelled(rows, index) || (column->type != CASHOID && is_plain(rows, column, text)))
 		return text;
