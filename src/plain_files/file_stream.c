@@ -143,7 +143,7 @@ close_conversion(void *conversion)
 {
 	iconv_t		descriptor = ((Conversion *) conversion)->descriptor;
 
-	if (descriptor != (iconv_t) -1)
+	if (descriptor != (iconv_t) - 1)
 		iconv_close(descriptor);
 }
 
@@ -153,9 +153,9 @@ file_stream_convert(FileStream *stream, const char *encoding)
 	Conversion *conversion = lake_alloc(stream->arena, sizeof *conversion);
 
 	conversion->encoding = lake_strdup(stream->arena, encoding);
-	conversion->descriptor = (iconv_t) -1;
+	conversion->descriptor = (iconv_t) - 1;
 	lake_defer(stream->arena, close_conversion, conversion);
-	if ((conversion->descriptor = iconv_open("UTF-8", encoding)) == (iconv_t) -1)
+	if ((conversion->descriptor = iconv_open("UTF-8", encoding)) == (iconv_t) - 1)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "this system cannot convert from encoding \"%s\"",
 				   encoding);
 	stream->conversion = conversion;

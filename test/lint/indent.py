@@ -26,7 +26,7 @@ SERVER_DIRECTORY = "src/pg/"
 BUILT_IN = ("bool size_t ssize_t va_list uintptr_t sigjmp_buf int8_t int16_t"
             " int32_t int64_t uint8_t uint16_t uint32_t uint64_t __m128i"
             " __m256i json_object DIR EVP_MD_CTX unsigned___int128"
-            " iconv_t PGconn PGresult EVP_CIPHER_CTX LIST_ENTRY TAILQ_ENTRY QArrayOfElements").split()
+            " PGconn PGresult EVP_CIPHER_CTX LIST_ENTRY TAILQ_ENTRY QArrayOfElements").split()
 SERVER = set("Datum Oid Size int8 int16 int32 int64 uint8 uint16 uint32"
              " uint64 bytea dsm_segment shm_toc slock_t".split())
 # The options that pgindent uses.
