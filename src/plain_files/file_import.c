@@ -40,7 +40,8 @@ typedef struct FileImport
 	LakeArena  *arena;
 	const WriteOptions *write;
 	const WrittenFile **files;
-	BytesMap	units;			/* from a field's id to its duration_unit in the first file */
+	BytesMap	units;			/* from a field's id to its duration_unit in
+								 * the first file */
 	DurationFields *durations;
 
 	/* the current file */
@@ -312,7 +313,7 @@ check_unit(FileImport *import, const LakeField *field, const ParquetField *sourc
 	LakeBytes	key = {(const uint8_t *) &field->id, sizeof field->id};
 	const int32_t *unit = bytes_map_find(&import->units, key);
 
-	if (unit == NULL && source->duration_unit != 0)
+	if (unit == NULL)
 	{
 		DurationField found = {
 			field->id, source->duration_unit, lake_strdup(import->arena, import->location)

@@ -235,7 +235,10 @@ map_by_name(TextRows *rows)
 	if (rows->is_header_exact)
 		check_exact_header(rows);
 
-	/* With rejects_unknown, the error of check_unmatched() makes the caller infer again. */
+	/*
+	 * With rejects_unknown, the error of check_unmatched() makes the caller
+	 * infer again.
+	 */
 	for (int i = 0; i < rows->count && !rows->rejects_unknown; i++)
 		types[i] = rows->columns[i].type;
 	positions = column_names_match_header(rows->keys, types, rows->count, names, width);
@@ -378,10 +381,10 @@ text_rows_input(TextRows *rows, int index)
 	char	   *text = rows->values[index];
 	char	   *plain;
 
-	if (text != NULL && text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
-		text[strspn(text, " ")] == '\0')
+	if (text == NULL || (text[0] == ' ' && column->is_empty_null && rows->json == NULL &&
+						 text[strspn(text, " ")] == '\0'))
 		return NULL;
-	if (column->is_time && text != NULL)
+	if (column->is_time)
 		text_spelling_check_unit(column->type, text);
 	if (!is_spelled(rows, index) || (column->type != CASHOID && is_plain(rows, column, text)))
 		return text;

@@ -44,6 +44,7 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/table_syntax/before_drop.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -266,7 +267,10 @@ read_definition(void *arg)
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
 	if (get_rel_relispartition(saved->relid))
+	{
 		saved->table.parent = get_partition_parent(saved->relid, true);
+		saved->table.was_lowest = trusted_is_lowest_range(saved->relid, saved->table.parent);
+	}
 	foreach_ptr(const ObjectAddress, object, objects)
 		saved->objects = lappend_copy(saved->objects, *object);
 	saved->is_committed = !is_new_table(saved->relid) && (log == NULL || !log->link.is_evolved);
