@@ -12,6 +12,7 @@
 #include "base/key_set.h"
 #include "base/text.h"
 #include "pg/functions/arguments.h"
+#include "pg/mirror/mirror_state.h"
 #include "pg/mirror/refresh_time.h"
 #include "pg/pending/pending_table.h"
 #include "pg/util/runtime_pg.h"
@@ -112,6 +113,24 @@ refresh_wrote_all_rows(const LakeRelation *relation)
 	return !has_pending_rows(relation) && !has_later_rows(relation, last_ms);
 }
 
+/*
+ * Refuses a time before the first snapshot of a mirror, when its source may well have had rows.  A
+ * refresh of an empty source leaves no snapshot, so the empty table is known to be a version only
+ * as long as every refresh has been of that kind.
+ */
+static void
+check_empty_version(const LakeRelation *relation, const char *name)
+{
+	if (relation->table->current_snapshot != NULL ||
+		!mirror_state_read(relation->relid, NULL).is_copied)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("no refresh of mirror \"%s\" had written rows by that time", name),
+				errdetail("The rows that its source had at that time are unknown."),
+				errhint("Choose a time that is not before the first committed_at in lake.snapshots()."));
+	ereport(NOTICE, errmsg("no refresh of mirror \"%s\" had written rows by that time", name));
+}
+
 void
 refresh_time_report(const LakeRelation *relation, const LakeSnapshot *snapshot, int64 time_us)
 {
@@ -125,7 +144,7 @@ refresh_time_report(const LakeRelation *relation, const LakeSnapshot *snapshot, 
 		return;
 	if (snapshot == NULL)
 	{
-		ereport(NOTICE, errmsg("no refresh of mirror \"%s\" had written rows by that time", name));
+		check_empty_version(relation, name);
 		return;
 	}
 	time_ms = refresh != NULL ? refresh->timestamp_ms : snapshot->timestamp_ms;
