@@ -90,9 +90,8 @@ new_table_begins_after(const LakeRelation *relation, TimestampTz since)
 		is_first_written_after(relation->table, relation->store, since);
 }
 
-/* Has a role committed to a table?  True if the role is NULL. */
-static bool
-has_commits_by(const LakeRelation *relation, const char *role)
+bool
+table_has_commits_by(const LakeRelation *relation, const char *role)
 {
 	LakeArena  *arena = lake_current_arena();
 	SnapshotIterator *iterator;
@@ -154,9 +153,8 @@ examine_dropped(void *arg)
 										 old->since);
 }
 
-/* Has a table been dropped since a time, at which it may have had rows? */
-static bool
-is_lost_since(const DroppedTable *dropped, TimestampTz since)
+bool
+dropped_table_is_lost_since(const DroppedTable *dropped, TimestampTz since)
 {
 	DroppedHistory old = {.dropped = dropped, .since = since};
 
@@ -167,7 +165,7 @@ void
 new_table_check_omission(const LakeRelation *relation, TimestampTz since, const char *role)
 {
 	if (relation->snapshot == NULL || relation->snapshot->total_records == 0 ||
-		!has_commits_by(relation, role))
+		!table_has_commits_by(relation, role))
 		return;
 
 	/* Its rows may have been moved there, as by lake.archive_partition(). */
@@ -227,7 +225,8 @@ dropped_tables_check_omission(Oid schema, const CommitSelection *selection)
 		bool		is_replaced = is_replaced_in(dropped, schema);
 
 		if (!(is_replaced || was_partition_in(dropped, schema)) ||
-			!selects_drop(selection, dropped) || !is_lost_since(dropped, selection->since))
+			!selects_drop(selection, dropped) ||
+			!dropped_table_is_lost_since(dropped, selection->since))
 			continue;
 		if (is_replaced)
 			ereport(ERROR,

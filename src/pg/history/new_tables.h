@@ -6,11 +6,18 @@
 
 #include "datatype/timestamp.h"
 
+#include "pg/cleanup/dropped_tables.h"
 #include "pg/history/common/selection.h"
 #include "pg/relation/relation.h"
 
 /* Does the whole history of a table, which had no version at a time, lie after that time? */
 extern bool new_table_begins_after(const LakeRelation *relation, TimestampTz since);
+
+/* Has a role committed to a table?  True if the role is NULL. */
+extern bool table_has_commits_by(const LakeRelation *relation, const char *role);
+
+/* Has a table been dropped since a time, at which it may have had rows? */
+extern bool dropped_table_is_lost_since(const DroppedTable *dropped, TimestampTz since);
 
 /*
  * Raises 55000 if omitting such a table could leave damage behind.  role is the selected author in

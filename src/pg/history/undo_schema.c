@@ -32,6 +32,7 @@
 #include "pg/history/revert/revert.h"
 #include "pg/history/revert/revert_cascade.h"
 #include "pg/history/rollback/rollback.h"
+#include "pg/history/swapped_tables.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
@@ -483,12 +484,14 @@ static List *
 plan_tables(SchemaUndo *undo)
 {
 	List	   *changed = NIL;
+	List	   *former_names = former_names_list(&undo->selection);
 
 	foreach_ptr(UndoneTable, table, undo->tables)
 	{
 		if (table->relation == NULL)
 			continue;
 		table->relation = change_open_checked_branch(table->outcome.relid);
+		swapped_table_check(table->relation, former_names, &undo->selection);
 		visit_table(undo, table, "planning", plan_table);
 		if (!table->has_changes)
 			continue;

@@ -36,6 +36,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
 #include "pg/ddl/ddl_event.h"
@@ -63,6 +64,7 @@ typedef struct SavedTable
 	CommandId	command;
 	SubTransactionId subtransaction;
 	DroppedTable table;			/* name is NULL if it cannot be undropped */
+	const char *server;
 	bool		is_committed;	/* did it have its committed columns? */
 	List	   *objects;		/* ObjectAddresses that the script names */
 	MemoryContextCallback callback;
@@ -236,6 +238,12 @@ table_of(Oid class_id, Oid object_id)
 	}
 }
 
+static const char *
+server_name(Oid relid)
+{
+	return GetForeignServer(GetForeignServerIdByRelId(relid))->servername;
+}
+
 /* lake_try callback: fills a SavedTable. */
 static void
 read_definition(void *arg)
@@ -265,6 +273,7 @@ read_definition(void *arg)
 	saved->table.owner = relation_owner(saved->relid);
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
+	saved->server = server_name(saved->relid);
 	if (get_rel_relispartition(saved->relid))
 		saved->table.parent = get_partition_parent(saved->relid, true);
 	foreach_ptr(const ObjectAddress, object, objects)
@@ -423,6 +432,63 @@ next_millisecond(void)
 	return lake_now_ms();
 }
 
+/*
+ * Returns the committed definition of a table that this transaction has renamed and then dropped,
+ * or NULL.  The record of the drop has only the last name.
+ */
+static PastDefinition *
+find_renamed_and_dropped(const SavedTable *saved)
+{
+	List	   *options;
+	PastDefinition *past;
+
+	if (saved_uuid(saved) == NULL || saved->command != InvalidCommandId)
+		return NULL;
+	options = untransformRelOptions(saved->table.options);
+	foreach_ptr(const SavedTable, last, saved_tables)
+	{
+		if (last->relid != saved->relid || last->table.name == NULL)
+			continue;
+		if (strings_equal(ddl_get_option(options, "namespace"), last->table.schema) &&
+			strings_equal(ddl_get_option(options, "table"), last->table.name))
+			return NULL;
+		break;
+	}
+	if (!OidIsValid(dropped_table_owner(saved_uuid(saved))))
+		return NULL;
+	past = palloc(sizeof *past);
+	*past = (PastDefinition)
+	{
+		PG_INT64_MAX, -1, saved->table.owner, saved->table.options, saved->table.script
+	};
+	return past;
+}
+
+/* Returns the definition that a SavedTable stands for, if this transaction has replaced it. */
+static PastDefinition *
+find_replaced(const SavedTable *saved)
+{
+	if (saved != find_oldest(saved->relid))
+		return NULL;
+	return is_lake_foreign_table(saved->relid) ? before_drop_find_replaced(saved->relid) :
+		find_renamed_and_dropped(saved);
+}
+
+List *
+before_drop_list_replaced(void)
+{
+	List	   *replaced = NIL;
+
+	foreach_ptr(const SavedTable, saved, saved_tables)
+	{
+		PastDefinition *past = find_replaced(saved);
+
+		if (past != NULL && past->script != 0)
+			replaced = lappend(replaced, past);
+	}
+	return replaced;
+}
+
 void
 before_drop_record_replaced(int64 time_ms)
 {
@@ -430,19 +496,24 @@ before_drop_record_replaced(int64 time_ms)
 		return;
 	foreach_ptr(const SavedTable, saved, saved_tables)
 	{
+		bool		exists = is_lake_foreign_table(saved->relid);
 		PastDefinition *past;
 
-		if (!is_lake_foreign_table(saved->relid) || saved != find_oldest(saved->relid))
+		if (saved != find_oldest(saved->relid))
 			continue;
-		if (saved_uuid(saved) != NULL && past_definitions_uuid(saved->relid) == NULL)
+		if (exists && saved_uuid(saved) != NULL && past_definitions_uuid(saved->relid) == NULL)
 			past_definitions_forget(saved_uuid(saved));
 
 		/* A dump builds each definition in many steps. */
-		if (session_restores_dump() || (past = before_drop_find_replaced(saved->relid)) == NULL)
+		if (session_restores_dump() || (past = find_replaced(saved)) == NULL)
 			continue;
 		if (time_ms == 0)
 			time_ms = next_millisecond();
 		past->replaced_ms = time_ms;
-		past_definition_record(saved->relid, past);
+		if (exists)
+			past_definition_record(server_name(saved->relid), past_definitions_uuid(saved->relid),
+								   past);
+		else
+			past_definition_record(saved->server, saved_uuid(saved), past);
 	}
 }

@@ -446,7 +446,12 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 		return;
 	}
 	if (is_transactional(followed))
+	{
 		check_unchanged(followed);
+
+		/* Its options show a repair of the schema which name it had. */
+		before_drop_note_table(followed->relid);
+	}
 	else
 		check_external(followed, trigger, "rename");
 	rename_lake_table(followed->catalog, &followed->server_options, from, to);
