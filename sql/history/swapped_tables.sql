@@ -81,3 +81,24 @@ CREATE SCHEMA swapped;
 CREATE TABLE swapped.t USING iceberg AS SELECT 'newer' AS version;
 SELECT undo('rollback', :'start');
 DROP SCHEMA swapped, swapped_out CASCADE;
+
+-- A table that its own transaction has loaded through a branch has never been empty.
+BEGIN;
+CREATE TABLE published (id int) USING iceberg;
+CREATE TABLE unpublished (id int) USING iceberg;
+SELECT moment() AS during, moment() \gset
+SELECT FROM lake.create_branch('published', 'load');
+SELECT FROM lake.create_branch('unpublished', 'load');
+SET LOCAL lakefdw.branch = 'load';
+INSERT INTO published VALUES (1);
+INSERT INTO unpublished VALUES (1);
+RESET lakefdw.branch;
+SELECT FROM lake.fast_forward('published', 'main', 'load');
+COMMIT;
+SELECT left(try(format('SELECT lake.rollback_to_snapshot(''published'', as_of => %L)', :'during')), 5);
+TABLE published;
+
+-- One whose branch is published later is empty in between.
+SELECT moment() AS waiting, moment() \gset
+SELECT FROM lake.fast_forward('unpublished', 'main', 'load');
+SELECT count(*) FROM lake.at(NULL::unpublished, as_of => :'waiting');

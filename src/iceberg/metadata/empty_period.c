@@ -46,7 +46,7 @@ empty_period_record(LakeArena *arena, const LakeTable *base, LakeJson *snapshot)
 
 	/*
 	 * The writer sets the largest value if the table has never been visible
-	 * without rows.
+	 * without a snapshot.
 	 */
 	if (json_find(summary, SUMMARY_EMPTY_SINCE) == NULL)
 		json_add_string(summary, SUMMARY_EMPTY_SINCE,
@@ -145,6 +145,10 @@ empty_period_contains(LakeArena *arena, const LakeTable *table, ObjectStore *sto
 			return false;
 		since_ms = oldest_version_time(arena, table);
 	}
+
+	/* It was created with that snapshot, which need not have been on main. */
+	if (since_ms == INT64_MAX)
+		since_ms = first->timestamp_ms;
 	return time_ms >= since_ms &&
 		(time_ms < first->timestamp_ms ||
 		 precedes_complete_log(arena, table, store, first, time_ms));

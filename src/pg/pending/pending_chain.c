@@ -108,17 +108,17 @@ add_ranges(KeyValue *pairs, int *count, const char *first_key, const char *last_
 }
 
 /*
- * Does a log have the first rows of main, in a table that this transaction has created?  Then no
- * other session has seen the table empty, and a time before the commit must not select that state.
+ * May a log have the first snapshot of a table that this transaction has created?  Then no other
+ * session has yet seen the table empty, and a time before the commit must not select that state.
  */
 static bool
-is_created_with_rows(const PendingTable *table)
+is_created_with_snapshot(const PendingTable *table)
 {
 	Relation	rel;
 	bool		is_new;
 
-	if (table->relation->table->current_snapshot != NULL || table->wap_id != NULL ||
-		strcmp(table->branch, "main") != 0 || !relation_exists(table->relation->relid))
+	if (table->relation->table->current_snapshot != NULL ||
+		!relation_exists(table->relation->relid))
 		return false;
 	rel = RelationIdGetRelation(table->relation->relid);
 	is_new = rel->rd_createSubid != InvalidSubTransactionId;
@@ -148,6 +148,8 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	/* The rows of one foreign table have not met the constraints of another. */
 	add_entry(pairs, count, SUMMARY_CONSTRAINTS,
 			  table->users.mixes_tables ? "unknown" : constraint_digest(table->relation, branch));
+	add_entry(pairs, count, SUMMARY_EMPTY_SINCE,
+			  is_created_with_snapshot(table) ? psprintf(INT64_FORMAT, PG_INT64_MAX) : NULL);
 	if (changes == NULL)
 		return pairs;
 	add_ranges(pairs, count, SUMMARY_REVERTED_ID, SUMMARY_REVERTED_THROUGH_ID,
@@ -160,8 +162,6 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
 	add_entry(pairs, count, SUMMARY_MOVED_FROM_HEAP, table->extent.has_heap_rows ? "true" : NULL);
-	add_entry(pairs, count, SUMMARY_EMPTY_SINCE,
-			  is_created_with_rows(table) ? psprintf(INT64_FORMAT, PG_INT64_MAX) : NULL);
 	add_entry(pairs, count, "replace-partitions",
 			  changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));
