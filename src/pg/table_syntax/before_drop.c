@@ -199,6 +199,12 @@ before_drop_find_committed(Oid relid)
 	return as_committed(find_oldest(relid), before_drop_find(relid));
 }
 
+static const char *
+server_name(Oid relid)
+{
+	return GetForeignServer(GetForeignServerIdByRelId(relid))->servername;
+}
+
 static bool
 is_new_table(Oid relid)
 {
@@ -236,12 +242,6 @@ table_of(Oid class_id, Oid object_id)
 		default:
 			return InvalidOid;
 	}
-}
-
-static const char *
-server_name(Oid relid)
-{
-	return GetForeignServer(GetForeignServerIdByRelId(relid))->servername;
 }
 
 /* lake_try callback: fills a SavedTable. */
