@@ -92,9 +92,8 @@ new_table_begins_after(const LakeRelation *relation, TimestampTz since)
 		is_first_written_after(relation->table, relation->store, since);
 }
 
-/* Has a role committed to a table?  True if the role is NULL. */
-static bool
-has_commits_by(const LakeRelation *relation, const char *role)
+bool
+table_has_commits_by(const LakeRelation *relation, const char *role)
 {
 	LakeArena  *arena = lake_current_arena();
 	SnapshotIterator *iterator;
@@ -168,11 +167,17 @@ read_dropped(const DroppedTable *dropped, TimestampTz since)
 	return old;
 }
 
+bool
+dropped_table_is_lost_since(const DroppedTable *dropped, TimestampTz since)
+{
+	return dropped->dropped_at > since && !read_dropped(dropped, since).is_new;
+}
+
 void
 new_table_check_omission(const LakeRelation *relation, TimestampTz since, const char *role)
 {
 	if (relation->snapshot == NULL || relation->snapshot->total_records == 0 ||
-		!has_commits_by(relation, role))
+		!table_has_commits_by(relation, role))
 		return;
 
 	/* Its rows may have been moved there, as by lake.archive_partition(). */
