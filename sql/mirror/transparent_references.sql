@@ -61,6 +61,8 @@ CREATE TABLE low_numbers PARTITION OF numbers FOR VALUES FROM (0) TO (30);
 CREATE TABLE high_numbers PARTITION OF numbers DEFAULT;
 INSERT INTO numbers SELECT generate_series(1, 40);
 ALTER TABLE events ADD FOREIGN KEY (id) REFERENCES numbers;
+\set VERBOSITY sqlstate
 ALTER TABLE numbers DETACH PARTITION high_numbers;
+\set VERBOSITY default
 
 DROP SCHEMA transparent_references, transparent_references_twin CASCADE;

@@ -28,7 +28,7 @@ INSERT INTO statements (statement) VALUES
     WHEN NOT MATCHED BY SOURCE THEN DO NOTHING RETURNING e.id'),
   ('MERGE INTO events e USING parted s ON e.id = s.id AND s.id < 3 WHEN MATCHED THEN UPDATE SET amount = 0
     WHEN NOT MATCHED BY SOURCE AND e.id = %s THEN DELETE RETURNING merge_action(), e.id, s');
-SELECT n, same(format(statement, 3)) AS hot, try(format(statement, 39)) AS cold FROM statements ORDER BY n;
+SELECT n, same(format(statement, 3)) AS hot, same(format(statement, 39)) AS cold FROM statements ORDER BY n;
 
 -- Without a condition, WHEN NOT MATCHED BY SOURCE reaches every cold row.
 SELECT try('MERGE INTO events e USING (VALUES (1)) s (id) ON e.id = s.id WHEN NOT MATCHED BY SOURCE THEN DELETE RETURNING e.id');
