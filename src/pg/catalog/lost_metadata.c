@@ -11,7 +11,6 @@
 #include "catalogs/metadata_file.h"
 #include "io/location.h"
 #include "pg/catalog/lost_metadata.h"
-#include "pg/catalog/registry.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/cleanup.h"
@@ -48,10 +47,10 @@ is_missing_or_corrupt(int sqlstate)
 }
 
 const LakeTable *
-lost_metadata_find_later(ObjectStore *store, const char *location)
+lost_metadata_find_later(ObjectStore *store, const TableFormat *format, const char *location)
 {
 	LakeArena  *arena = lake_current_arena();
-	MetadataListing listing = format_list_metadata(lake_format(), arena, store,
+	MetadataListing listing = format_list_metadata(format, arena, store,
 												   location_parent(arena, location));
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake later version",
 												  ALLOCSET_SMALL_SIZES);
@@ -64,7 +63,7 @@ lost_metadata_find_later(ObjectStore *store, const char *location)
 		if (listing.files[i].version <= version)
 			continue;
 		read.holder = lake_arena_of(scratch);
-		read.handle = registry_file_handle(listing.files[i].location);
+		read.handle = (TableHandle) {.format = format, .location = listing.files[i].location};
 		if (lake_try_in_place(read_version, &read, is_missing_or_corrupt) &&
 			metadata_file_can_rebuild(read.holder, read.table, location))
 			return read.table;
@@ -80,12 +79,12 @@ lost_metadata_open(LakeArena *holder, ObjectStore *store, const TableHandle *han
 	VersionRead read = {holder, store, *handle};
 	const LakeTable *later;
 
-	if (handle->format != lake_format() || handle->metadata != NULL ||
+	if (handle->format->metadata_text == NULL || handle->metadata != NULL ||
 		metadata_name_writer(location_name(handle->location)) == 0)
 		return format_open_cached(holder, store, handle);
 	if (lake_try_in_place(read_version, &read, is_missing))
 		return read.table;
-	later = lost_metadata_find_later(store, handle->location);
+	later = lost_metadata_find_later(store, handle->format, handle->location);
 	if (later != NULL)
 	{
 		LakeBytes	text = metadata_file_derive(lake_current_arena(), later, handle->location);

@@ -10,7 +10,8 @@
  * Returns a later version from which the missing file at location can be rebuilt, or NULL if its
  * directory has none.  The result is in a child of the current memory context.
  */
-extern const LakeTable *lost_metadata_find_later(ObjectStore *store, const char *location);
+extern const LakeTable *lost_metadata_find_later(ObjectStore *store, const TableFormat *format,
+												 const char *location);
 
 /*
  * Like format_open_cached(), but derives the version in memory if its file is missing.  This is for

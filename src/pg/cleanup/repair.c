@@ -88,7 +88,7 @@ repair_table(void *arg)
 	}
 	store = lake_writing_store(repair->server, GetUserId());
 	confinement_apply(store, directory);
-	table = lost_metadata_find_later(store, location);
+	table = lost_metadata_find_later(store, lake_format(), location);
 	if (table == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
