@@ -39,7 +39,7 @@ INSERT INTO statements (statement) VALUES
   ($$UPDATE users SET email = 'u30@x', is_active = true WHERE id = 31 RETURNING id$$),
   ($$WITH d AS (DELETE FROM users WHERE id = 30 RETURNING id, team) INSERT INTO users (id, team) TABLE d RETURNING id$$),
   ($$INSERT INTO users (id, team) VALUES (30, 50), (50, 51) ON CONFLICT (id) DO NOTHING RETURNING id$$),
-  ($$INSERT INTO users (id) VALUES (30) ON CONFLICT (id) DO UPDATE SET team = users.team + 100 RETURNING *$$),
+  ($$INSERT INTO users (id) VALUES (30) ON CONFLICT (id) DO UPDATE SET team = users.team + 100 RETURNING id, team, users$$),
   ($$INSERT INTO users (id) VALUES (30), (30) ON CONFLICT (id) DO UPDATE SET is_active = false RETURNING id$$),
   ($$INSERT INTO users (id, email) VALUES (50, 'U31@y') ON CONFLICT (handle) DO UPDATE SET email = excluded.email RETURNING id$$),
   ($$INSERT INTO users (id, email, is_active) VALUES (50, 'u30@X', true)
