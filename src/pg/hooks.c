@@ -403,7 +403,10 @@ lake_executor_start(QueryDesc *query, int eflags)
 		malloc_tune_for_scans();
 	}
 
-	/* A rollback to a savepoint must not undo the recalls of a cursor that survives it. */
+	/*
+	 * A rollback to a savepoint must not undo the recalls of a cursor that
+	 * survives it.
+	 */
 	if (may_be_cursor(query) && write_statement_of(query) != NULL)
 	{
 		PushActiveSnapshot(query->snapshot);

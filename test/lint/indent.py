@@ -28,7 +28,7 @@ BUILT_IN = ("bool size_t ssize_t va_list uintptr_t sigjmp_buf int8_t int16_t"
             " __m256i json_object DIR EVP_MD_CTX unsigned___int128"
             " PGconn PGresult EVP_CIPHER_CTX LIST_ENTRY TAILQ_ENTRY QArrayOfElements").split()
 SERVER = set("Datum Oid Size int8 int16 int32 int64 uint8 uint16 uint32"
-             " uint64 bytea dsm_segment shm_toc slock_t".split())
+             " uint64 bytea dsm_segment shm_toc slock_t LOCKTAG".split())
 # The options that pgindent uses.
 FLAGS = ("-bad -bap -bbb -bc -bl -cli1 -cp33 -cdb -nce -d0 -di12 -nfc1 -i4"
          " -l79 -lp -lpl -nip -npro -sac -tpg -ts4").split()

@@ -322,7 +322,7 @@ needs_idle_database(const LockInstanceData *lock, Oid database)
 static bool
 is_blocked_by(const LockData *locks, const LockInstanceData *request, pid_t pid)
 {
-	const		LOCKTAG *tag = &request->locktag;
+	const LOCKTAG *tag = &request->locktag;
 	LOCKMASK	conflicts;
 
 	if (request->waitLockMode == NoLock || request->pid == pid ||
@@ -348,7 +348,7 @@ role_of(const LockData *locks, pid_t pid)
 
 	for (int i = 0; i < locks->nelements; i++)
 	{
-		const		LOCKTAG *tag = &locks->locks[i].locktag;
+		const LOCKTAG *tag = &locks->locks[i].locktag;
 
 		if (locks->locks[i].pid == pid && tag->locktag_type == LOCKTAG_OBJECT &&
 			tag->locktag_field2 == AuthIdRelationId && tag->locktag_field4 == STEP_OWNER_SUBID)

@@ -16,6 +16,7 @@
 #include "pg/mirror/catch_up.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/util/lake_objects.h"
 
@@ -36,7 +37,7 @@ is_behind(const Mirror *mirror, Snapshot snapshot)
 bool
 catch_up_lock(Oid relid)
 {
-	const Mirror *mirror = has_source(mirror_get(relid)) ? refresh_lock_target(relid) : NULL;
+	const Mirror *mirror = has_source(mirror_get(relid)) ? mirror_writer_lock(relid) : NULL;
 	bool		may_be_behind = has_source(mirror);
 
 	/* With a snapshot for each command, changes can still arrive. */

@@ -32,7 +32,6 @@
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/refresh.h"
 #include "pg/mirror/transparency.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
@@ -41,7 +40,7 @@
 const LakeRelation *
 cold_rows_open_table(const Mirror *mirror)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
 	const LakeRelation *relation = lake_relation_open(mirror->target, &how);
 
@@ -108,7 +107,7 @@ uint64
 cold_rows_query_lake(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
 {
 	LakeQuery	run = {.mirror = mirror, .query = query, .callback = callback, .arg = arg};
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 
 	use_lake_table(mirror, run_lake_query, &run);
 	identity_restore(&caller);
@@ -126,7 +125,7 @@ cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition)
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
 	run.query = internal_select(scope, sql, NIL);
-	caller = refresh_become_owner(mirror);
+	caller = mirror_writer_become(mirror);
 
 	/* The transaction can be pinned to a version that lacks some cold values. */
 	lock_check_snapshot(mirror->target);
@@ -210,7 +209,7 @@ forget_dropped_keys(const Mirror *mirror)
 {
 	List	   *keys = cold_keys_of_all_tables(mirror->source);
 
-	if (key_summary_has_others(mirror->target, keys) && refresh_lock_target(mirror->target) != NULL)
+	if (key_summary_has_others(mirror->target, keys) && mirror_writer_lock(mirror->target) != NULL)
 		key_summary_keep(mirror->target, keys);
 }
 
@@ -234,7 +233,10 @@ cold_rows_check_change(const Mirror *mirror, const List *updated)
 					errhint("Run the statement on table %s instead.",
 							ddl_quoted_name(mirror->source)));
 
-		/* A serializable transaction may have read one of the rows while it was hot. */
+		/*
+		 * A serializable transaction may have read one of the rows while it
+		 * was hot.
+		 */
 		CheckTableForSerializableConflictIn(rel);
 		table_close(rel, NoLock);
 	}

@@ -141,7 +141,7 @@ extern bool mirror_holds_exclusive_lock(Oid relid);
 
 /*
  * For assertions: does this transaction keep others from refreshing a mirror?  It does if it has
- * called refresh_lock_target(), or has locked the foreign table exclusively.
+ * called mirror_writer_lock(), or has locked the foreign table exclusively.
  */
 extern bool mirror_excludes_refreshes(Oid target);
 

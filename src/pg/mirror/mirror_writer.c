@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_foreign_table.h"
 #include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "utils/lsyscache.h"
@@ -18,9 +19,34 @@
 #include "pg/relation/column_binding.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 
 static MirrorWriter *current_writer = NULL;
+
+Mirror *
+mirror_writer_lock(Oid target)
+{
+	lock_relation_and_object(target, RowExclusiveLock, ForeignTableRelationId);
+	return mirror_get(target);
+}
+
+SavedIdentity
+mirror_writer_become(const Mirror *mirror)
+{
+	SavedIdentity caller = mirror_become_owner(mirror);
+
+	setting_override("lakefdw.as_of", "");
+	setting_override("lakefdw.branch", "");
+	setting_override("lakefdw.wap_id", "");
+
+	/*
+	 * Undo a setting of dumps, so that our rows are not taken for a dump's;
+	 * see catalog_identity_check_restore().
+	 */
+	setting_override("check_function_bodies", "on");
+	return caller;
+}
 
 void
 mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg), void *arg)

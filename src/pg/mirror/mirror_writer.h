@@ -33,6 +33,17 @@ typedef struct MirrorWriter
 	TimeSpan	released;		/* rows that this transaction will evict */
 } MirrorWriter;
 
+/*
+ * Keeps other transactions from refreshing a mirror, and returns it, or NULL if it has been
+ * dropped.  Unlike refresh_lock(), this neither locks nor checks the source.
+ */
+extern Mirror *mirror_writer_lock(Oid target);
+
+/*
+ * Like mirror_become_owner(), for statements that change the lake table.  They use its main branch.
+ */
+extern SavedIdentity mirror_writer_become(const Mirror *mirror);
+
 /* Calls function(arg) with the writer in effect. */
 extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg), void *arg);
 

@@ -61,20 +61,13 @@ typedef struct Refresh
 	RefreshResult result;
 } Refresh;
 
-Mirror *
-refresh_lock_target(Oid target)
-{
-	lock_relation_and_object(target, RowExclusiveLock, ForeignTableRelationId);
-	return mirror_get(target);
-}
-
 /* Locks the foreign table, the source and the queue, in the same order as readers do. */
 Mirror *
 refresh_lock(Oid target)
 {
 	Mirror	   *mirror;
 
-	if (refresh_lock_target(target) == NULL)
+	if (mirror_writer_lock(target) == NULL)
 		return NULL;
 	mirror = mirror_of_target(target);
 	(void) mirror_source_tables(mirror->source, AccessShareLock);
@@ -89,23 +82,6 @@ refresh_lock(Oid target)
 	return mirror;
 }
 
-SavedIdentity
-refresh_become_owner(const Mirror *mirror)
-{
-	SavedIdentity caller = mirror_become_owner(mirror);
-
-	setting_override("lakefdw.as_of", "");
-	setting_override("lakefdw.branch", "");
-	setting_override("lakefdw.wap_id", "");
-
-	/*
-	 * Undo a setting of dumps, so that our rows are not taken for a dump's;
-	 * see catalog_identity_check_restore().
-	 */
-	setting_override("check_function_bodies", "on");
-	return caller;
-}
-
 /*
  * lake_try callback: makes one request, which no cache can answer, to the storage of the Mirror
  * arg.
@@ -115,7 +91,7 @@ probe_lake(void *arg)
 {
 	const Mirror *mirror = arg;
 	Relation	target = table_open(mirror->target, AccessShareLock);
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 	const LakeRelation *relation = lake_relation_open_latest(mirror->target);
 	LakeFileStatus status;
 
@@ -437,7 +413,7 @@ refresh_as_owner(const Mirror *mirror, Snapshot snapshot, TimeSpan released, boo
 		.is_embedded = is_embedded,
 		.writer = {.mirror = mirror, .context = CurrentMemoryContext, .released = released}
 	};
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 
 	Assert(mirror_excludes_refreshes(mirror->target));
 	PushCopiedSnapshot(snapshot);
@@ -472,7 +448,7 @@ refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
 MirrorVersion
 refresh_find_version(const Mirror *mirror, const MirrorState *state)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 	LakeOpen	how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
 	MirrorVersion version = mirror_find_version(lake_relation_open(mirror->target, &how), state);
 
@@ -494,7 +470,7 @@ refresh_check_snapshot(const Mirror *mirror, const MirrorState *state)
 void
 refresh_check_fields(const Mirror *mirror)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 
 	(void) lake_relation_open(mirror->target, &(LakeOpen) {.snapshot = GetActiveSnapshot()});
 	identity_restore(&caller);

@@ -25,17 +25,6 @@ typedef struct RefreshResult
 extern Mirror *refresh_lock(Oid target);
 
 /*
- * Like refresh_lock(), but neither locks nor checks the source, for callers
- * that need a stronger lock on it.
- */
-extern Mirror *refresh_lock_target(Oid target);
-
-/*
- * Like mirror_become_owner(), for statements that change the lake table.  They use its main branch.
- */
-extern SavedIdentity refresh_become_owner(const Mirror *mirror);
-
-/*
  * Raises 08006 if a mirror's storage does not answer.  That can take a minute, so call this before
  * locking the source for a last refresh.  Any other error is left to that refresh.
  */
@@ -43,7 +32,7 @@ extern void refresh_probe_lake(const Mirror *mirror);
 
 /*
  * Deletes the lake table's rows whose keys are in a FROM item, under the active snapshot, and
- * returns their number.  Requires refresh_become_owner() and a MirrorWriter.
+ * returns their number.  Requires mirror_writer_become() and a MirrorWriter.
  */
 extern uint64 refresh_delete_keys(const Mirror *mirror, QueryScope *scope, const char *keys);
 

@@ -131,17 +131,15 @@ add_part(ColdKey *key, const KeyTables *tables, Node *value, Oid equality, Oid c
 		return;
 	if (OidIsValid(equality) && equality != entry->eq_opr)
 		return;
-	part = palloc(sizeof *part);
-	*part = (KeyPart) {
-		.value = translated(value, tables->owner, tables->source),
-		.type = type,
-		.length = entry->typlen,
-		.is_by_value = entry->typbyval,
-		.collation = collation,
-		.equality = entry->eq_opr,
-		.hash_family = entry->hash_opf,
-		.state = compile(value, tables)
-	};
+	part = palloc0(sizeof *part);
+	part->value = translated(value, tables->owner, tables->source);
+	part->type = type;
+	part->length = entry->typlen;
+	part->is_by_value = entry->typbyval;
+	part->collation = collation;
+	part->equality = entry->eq_opr;
+	part->hash_family = entry->hash_opf;
+	part->state = compile(value, tables);
 	fmgr_info(entry->hash_extended_proc, &part->hash);
 	key->parts = lappend(key->parts, part);
 }

@@ -37,8 +37,8 @@ typedef struct ColdKey
 	List	   *parts;			/* KeyParts; may be NIL */
 	Expr	   *predicate;		/* on the source, or NULL */
 	ExprState  *predicate_state;
-	Bitmapset  *columns;		/* all that it depends on in its table, as from
-								 * pull_varattnos() */
+	Bitmapset  *columns;		/* all that it depends on in its table, as
+								 * from pull_varattnos() */
 	int64		signature;		/* equal for keys with the same fingerprints */
 	ExprContext *context;
 } ColdKey;

@@ -51,15 +51,14 @@ pending_check_begin(CheckFunction check, Oid object, bool awaits_commit, Size si
 												  ALLOCSET_DEFAULT_SIZES);
 	PendingCheck *batch = MemoryContextAllocZero(context, size);
 
-	*batch = (PendingCheck) {
-		.context = context,
-		.unlink = {unlink_batch, &batch->node},
-		.subtransaction = GetCurrentSubTransactionId(),
-		.number = pending_check_count++,
-		.check = check,
-		.object = object,
-		.awaits_commit = awaits_commit
-	};
+	batch->context = context;
+	batch->unlink.func = unlink_batch;
+	batch->unlink.arg = &batch->node;
+	batch->subtransaction = GetCurrentSubTransactionId();
+	batch->number = pending_check_count++;
+	batch->check = check;
+	batch->object = object;
+	batch->awaits_commit = awaits_commit;
 	MemoryContextRegisterResetCallback(context, &batch->unlink);
 	dlist_push_head(&batches, &batch->node);
 	return batch;

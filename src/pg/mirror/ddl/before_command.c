@@ -30,7 +30,7 @@
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/refresh.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
@@ -487,7 +487,7 @@ before_alter(AlterTableStmt *statement)
 	foreach(cell, mirrors_containing(parent))
 	{
 		if (is_tiered(lfirst(cell)) && privilege_is_owner(parent, GetUserId()))
-			(void) refresh_lock_target(((Mirror *) lfirst(cell))->target);
+			(void) mirror_writer_lock(((Mirror *) lfirst(cell))->target);
 	}
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);

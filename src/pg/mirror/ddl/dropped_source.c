@@ -73,7 +73,7 @@ refresh_plain(void *arg)
 {
 	LastRefresh *last = arg;
 	const Mirror *mirror = last->mirror;
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 	MirrorState state;
 	RefreshResult result;
 

@@ -765,7 +765,7 @@ mirror_restore_row(const TupleTableSlot *slot)
 static void
 finish_restore(void *arg)
 {
-	Mirror	   *mirror = refresh_lock_target(*(Oid *) arg);
+	Mirror	   *mirror = mirror_writer_lock(*(Oid *) arg);
 
 	if (mirror == NULL)
 		return;

@@ -84,7 +84,10 @@ lake_is_excluded(const Mirror *mirror, const Boundary *boundary, const List *qua
 		return false;
 	old_rows.upper.i--;
 
-	/* This excludes "time < -infinity", the qual for a key that no old row has. */
+	/*
+	 * This excludes "time < -infinity", the qual for a key that no old row
+	 * has.
+	 */
 	(void) value_from_datum(arena, &type, boundary->type, boundary_to_datum(boundary, DT_NOBEGIN),
 							&old_rows.lower);
 	values.arena = arena;

@@ -453,7 +453,10 @@ divide_tiered_rows(LakeScan *scan)
 		throw_outdated(mirror,
 					   _("The version of its lake table that the snapshot needs has expired."));
 
-	/* A foreign key is enforced under a later snapshot than the transaction's. */
+	/*
+	 * A foreign key is enforced under a later snapshot than the
+	 * transaction's.
+	 */
 	if (lacks_version && !follows_leader(scan))
 		refresh_check_snapshot(mirror, &state);
 	mirror_check_version(relation, &version);

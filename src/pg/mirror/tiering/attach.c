@@ -277,7 +277,7 @@ require_row_security(Oid target, Oid source)
 static void
 require_lake_table(const Mirror *mirror, Oid source)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 
 	if (mirror_awaits_data(history_open(mirror->target, InvalidOid)))
 		refuse(&(Mirror) {.target = mirror->target, .source = source},
@@ -482,7 +482,7 @@ lakefdw_attach_mirror(PG_FUNCTION_ARGS)
 	boundary = boundary_of(mirror, &former);
 	boundary.value = PG_GETARG_TIMESTAMPTZ(3);
 	check_boundary(&boundary);
-	caller = refresh_become_owner(mirror);
+	caller = mirror_writer_become(mirror);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	check_fields(mirror,

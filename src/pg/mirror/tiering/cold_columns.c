@@ -150,7 +150,7 @@ delete_hot_rows(void *arg)
 	const Mirror *mirror = arg;
 	Boundary	boundary = mirror_latest_boundary(mirror);
 	QueryScope	scope = {0};
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 
 	(void) refresh_delete_hot_rows(mirror, &boundary, &scope, "true");
 
@@ -460,7 +460,7 @@ add_new_fields(Oid target)
 	if (!lacks_fields || (mirror = refresh_lock(target)) == NULL)
 		return false;
 	state = mirror_state_read(target, NULL);
-	caller = refresh_become_owner(mirror);
+	caller = mirror_writer_become(mirror);
 	ddl_push_snapshot();
 	if (refresh_is_latest(mirror, &state) && mirror_evolve(mirror))
 		mirror_state_mark_stale(target, MIRROR_ALL_ROWS, true);
@@ -504,7 +504,7 @@ static bool
 has_cold_row(const Mirror *mirror, const char *name, const char *test)
 {
 	return cold_rows_count(mirror, &(QueryScope) {0},
-								   psprintf("%s %s LIMIT 1", quote_identifier(name), test)) > 0;
+						   psprintf("%s %s LIMIT 1", quote_identifier(name), test)) > 0;
 }
 
 char *

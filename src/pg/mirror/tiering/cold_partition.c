@@ -282,7 +282,7 @@ write_missing_rows(Departure *self)
 static const Mirror *
 lock_departure(Oid target, Oid relid)
 {
-	const Mirror *mirror = refresh_lock_target(target);
+	const Mirror *mirror = mirror_writer_lock(target);
 	Relation	rel;
 
 	if (mirror == NULL || mirror->tiering_column == NULL)

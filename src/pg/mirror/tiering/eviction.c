@@ -669,7 +669,7 @@ eviction_forecast(const Mirror *mirror)
 	PopActiveSnapshot();
 	if (lake != DT_NOBEGIN && mirror_has_cold_rows(mirror))
 		rows.deleted += cold_rows_count(mirror, &(QueryScope) {0},
-												boundary_sql(&boundary, "<", lake));
+										boundary_sql(&boundary, "<", lake));
 	return rows;
 }
 
@@ -722,7 +722,7 @@ eviction_step(Oid target, bool is_automatic)
 	if (is_automatic && state.tiering.resume_at > GetCurrentTimestamp())
 		return false;
 	start = GetCurrentTimestamp();
-	caller = refresh_become_owner(mirror);
+	caller = mirror_writer_become(mirror);
 	self = palloc0(sizeof *self);
 	self->mirror = mirror;
 	self->boundary = boundary_of(mirror, &state);

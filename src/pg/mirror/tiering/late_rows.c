@@ -206,7 +206,10 @@ describe_conflict(TupleTableSlot *key, void *arg)
 	{
 		route_key(report, key);
 
-		/* A trigger or a function of the command may have recalled the row to delete it. */
+		/*
+		 * A trigger or a function of the command may have recalled the row to
+		 * delete it.
+		 */
 		if (hot_table_was_recalled(report->table))
 			return;
 	}

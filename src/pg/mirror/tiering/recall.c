@@ -24,7 +24,7 @@
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
-#include "pg/mirror/refresh.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/recall.h"
 #include "pg/util/compat.h"
@@ -171,7 +171,7 @@ recall_cold_rows(const Mirror *mirror)
 				errmsg("cannot move the cold rows of mirror \"%s\" back for a less privileged caller",
 					   get_rel_name(mirror->target)),
 				errhint("Run the command as the table's owner, outside any SECURITY DEFINER function."));
-	caller = refresh_become_owner(mirror);
+	caller = mirror_writer_become(mirror);
 	(void) identity_forbid_user_code(false);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());

@@ -15,6 +15,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/attach.h"
 #include "pg/mirror/tiering/recovered_mirror.h"
@@ -56,7 +57,7 @@ adopt_version(const Mirror *mirror)
 void
 recovered_mirror_resume(Oid relid)
 {
-	Mirror	   *mirror = refresh_lock_target(relid);
+	Mirror	   *mirror = mirror_writer_lock(relid);
 	bool		is_ambiguous;
 
 	/* In the phase MIRROR_SCHEMA_ONLY, the boundary is unknown. */

@@ -56,18 +56,16 @@ row_recall_begin(WriteStatement *statement, const Mirror *mirror, Snapshot snaps
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "recall",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	RowRecall  *recall = palloc(sizeof *recall);
+	RowRecall  *recall = palloc0(sizeof *recall);
 
 	injection_point("recall-begin");
 	write_statement_pin(statement, mirror);
-	*recall = (RowRecall) {
-		.context = context,
-		.statement = statement,
-		.mirror = mirror,
-		.snapshot = snapshot,
-		.policy = policy,
-		.table = hot_table_open(mirror, snapshot)
-	};
+	recall->context = context;
+	recall->statement = statement;
+	recall->mirror = mirror;
+	recall->snapshot = snapshot;
+	recall->policy = policy;
+	recall->table = hot_table_open(mirror, snapshot);
 	MemoryContextSwitchTo(caller);
 	return recall;
 }
@@ -283,7 +281,10 @@ row_recall_end(RowRecall *recall)
 	is_complete = !recall->is_outdated;
 	hot_table_close(recall->table);
 
-	/* TOAST values have the current command ID, under which they could not be deleted. */
+	/*
+	 * TOAST values have the current command ID, under which they could not be
+	 * deleted.
+	 */
 	if (recall->may_insert)
 		CommandCounterIncrement();
 	MemoryContextSwitchTo(caller);

@@ -167,7 +167,7 @@ extend_key(Mirror *mirror)
 static void
 record_tiering(const Mirror *mirror)
 {
-	SavedIdentity caller = refresh_become_owner(mirror);
+	SavedIdentity caller = mirror_writer_become(mirror);
 
 	ddl_push_snapshot();
 	mirror_writer_claim(mirror, history_open(mirror->target, InvalidOid));
@@ -269,7 +269,7 @@ finish_restore(Mirror *mirror)
 
 /*
  * Locks and returns the mirror that the first argument names.  lock is refresh_lock() or
- * refresh_lock_target(), and function is the SQL function's name, for messages.
+ * mirror_writer_lock(), and function is the SQL function's name, for messages.
  */
 static Mirror *
 lock_argument(FunctionCallInfo fcinfo, const char *function, Mirror *(*lock) (Oid target))
@@ -434,7 +434,7 @@ only_ends_transparency(FunctionCallInfo fcinfo)
 static void
 end_transparency(FunctionCallInfo fcinfo)
 {
-	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()", refresh_lock_target);
+	Mirror	   *mirror = lock_argument(fcinfo, "lake.set_tiering()", mirror_writer_lock);
 
 	mirror_check_not_nested();
 	if (!mirror->is_transparent)

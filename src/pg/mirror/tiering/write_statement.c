@@ -33,7 +33,10 @@ only_reads_rows(const PlannedStmt *plan)
 		return ((const ModifyTable *) plan->planTree)->onConflictAction == ONCONFLICT_NONE &&
 			plan->subplans == NIL;
 
-	/* A locking clause whose tables have all been pruned leaves only its checks. */
+	/*
+	 * A locking clause whose tables have all been pruned leaves only its
+	 * checks.
+	 */
 	return plan->commandType == CMD_SELECT && plan->subplans == NIL;
 }
 

@@ -195,7 +195,7 @@ is_searchable(Relation index, const ColdKey *key, const Oid *types)
 		int			i = foreach_current_index(part);
 
 		if (index->rd_index->indkey.values[i] == 0 || getBaseType(types[i]) != part->type ||
-			get_op_opfamily_strategy(part->equality, index->rd_opfamily[i]) != BTEqualStrategyNumber)
+			!op_in_opfamily(part->equality, index->rd_opfamily[i]))
 			return false;
 	}
 	return true;
@@ -283,7 +283,10 @@ may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
 							  cold_key_fingerprint_as(key, &values, types)))
 		return false;
 
-	/* Only the queries of foreign keys are known to see all that the transaction has done. */
+	/*
+	 * Only the queries of foreign keys are known to see all that the
+	 * transaction has done.
+	 */
 	return !InNoForceRLSOperation() || !was_recalled(mirror, key, &values, types);
 }
 

@@ -35,7 +35,10 @@ note_entry(TraitWalk *walk, const RangeTblEntry *rte)
 	{
 		walk->traits.uses_cte = true;
 
-		/* Inside a recursive query, its work table changes like an outer value. */
+		/*
+		 * Inside a recursive query, its work table changes like an outer
+		 * value.
+		 */
 		walk->traits.uses_outer_level |= rte->self_reference && rte->ctelevelsup > walk->depth;
 	}
 

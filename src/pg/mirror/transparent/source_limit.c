@@ -110,8 +110,8 @@ as_operand(Node *value, Oid type)
 {
 	if (IsPolymorphicType(type))
 		type = getBaseType(exprType(value));
-	return (Expr *) applyRelabelType(value, type, -1, exprCollation(value), COERCE_IMPLICIT_CAST, -1,
-									 false);
+	return (Expr *) applyRelabelType(value, type, -1, exprCollation(value), COERCE_IMPLICIT_CAST,
+									 -1, false);
 }
 
 void
@@ -157,7 +157,10 @@ is_only_sorted_and_limited(const PlannerInfo *root, const RelOptInfo *rel)
 {
 	const Query *query = root->parse;
 
-	/* The planner leaves limit_tuples negative if anything combines or multiplies rows. */
+	/*
+	 * The planner leaves limit_tuples negative if anything combines or
+	 * multiplies rows.
+	 */
 	return root->limit_tuples > 0 && root->sort_pathkeys != NIL && query->rowMarks == NIL &&
 		query->limitOption == LIMIT_OPTION_COUNT && bms_equal(rel->relids, root->all_baserels) &&
 		is_fixed(query->limitCount) && is_fixed(query->limitOffset);

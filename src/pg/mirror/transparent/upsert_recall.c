@@ -45,7 +45,10 @@ upsert_recall_add(Query *query)
 		return;
 	extension_check_version();
 
-	/* SQL cannot pass a value of type internal, and so cannot call the function. */
+	/*
+	 * SQL cannot pass a value of type internal, and so cannot call the
+	 * function.
+	 */
 	arguments = list_make2(makeNullConst(INTERNALOID, -1, InvalidOid),
 						   makeWholeRowVar(rte, query->resultRelation, 0, false));
 	test = makeNode(WithCheckOption);
