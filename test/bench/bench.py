@@ -52,7 +52,6 @@ import sessions
 import simulated_s3
 import streaming
 import transforms
-import transparent
 import undo
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
@@ -67,7 +66,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "round_trips", "simulated_s3", "live_schema",
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
-                         "skipping", "column_types", "transparent", "documents", "loops",
+                         "skipping", "column_types", "documents", "loops",
                          "embeddings", "cold_rows", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
@@ -623,10 +622,6 @@ def bench_documents(server, _):
 
 def bench_cold_rows(server, _):
     cold_rows.measure(server)
-
-
-def bench_transparent(server, _):
-    transparent.measure(server)
 
 
 def bench_lookup_trips(server, _):
