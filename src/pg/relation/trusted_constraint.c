@@ -13,6 +13,7 @@
 #include "access/table.h"
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_partitioned_table.h"
 #include "nodes/makefuncs.h"
 #include "partitioning/partbounds.h"
 #include "partitioning/partdesc.h"
@@ -145,18 +146,20 @@ bool
 trusted_is_lowest_range(Oid relid, Oid parent)
 {
 	Relation	rel;
-	SavedIdentity caller;
 	PartitionDesc partitions;
 	bool		is_lowest;
 
-	if (!ConditionalLockRelationOid(parent, AccessShareLock))
+	/*
+	 * Loading a key with expressions would run the code of the parent's
+	 * owner.
+	 */
+	if (!heap_attisnull(system_cached_row(PARTRELID, parent), Anum_pg_partitioned_table_partexprs,
+						NULL) || !ConditionalLockRelationOid(parent, AccessShareLock))
 		return false;
 	rel = table_open(parent, NoLock);
-	caller = identity_reduce(rel->rd_rel->relowner);
 	partitions = RelationGetPartitionDesc(rel, false);
 	is_lowest = partitions->nparts > 1 && partitions->oids[0] == relid &&
 		partitions->boundinfo->strategy == PARTITION_STRATEGY_RANGE;
-	identity_restore(&caller);
 	table_close(rel, AccessShareLock);
 	return is_lowest;
 }

@@ -45,7 +45,10 @@ extern Expr *trusted_partition_qual(Oid relid);
 /* Returns the same as a list of one TrustedConstraint, or NIL. */
 extern List *trusted_bound(Relation rel, TrustedKind kind);
 
-/* Is a partition the lowest of several ranges?  False if we would have to wait for the parent. */
+/*
+ * Is a partition the lowest of several ranges?  False if the key has an expression, or if we would
+ * have to wait for the parent.
+ */
 extern bool trusted_is_lowest_range(Oid relid, Oid parent);
 
 /*
