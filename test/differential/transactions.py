@@ -379,8 +379,12 @@ class Generator:
 
     def history(self):
         table = self.lake_table()
-        return self.guarded(f"CALL create_tag('{table}')") + self.write() + self.guarded(
-            self.pick(f"TABLE {table}_tag", f"CALL restore_tag('{table}')"))
+        lines = self.guarded(f"CALL create_tag('{table}')") + self.write()
+        use = self.pick(f"TABLE {table}_tag", f"CALL restore_tag('{table}')")
+        # A partition may have got rows from the heap, which a rollback refuses to discard.
+        if table.startswith("p_"):
+            use = f"TABLE {table}_tag"
+        return lines + self.guarded(use)
 
     def second(self):
         table = self.lake_table()
