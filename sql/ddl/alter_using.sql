@@ -145,6 +145,10 @@ SELECT FROM lake.create_branch('whole', 'old', :first);
 ALTER TABLE part ALTER price TYPE boolean USING price > 1;
 SELECT FROM lake.rollback_to_snapshot('part', :first);
 SELECT FROM lake.revert_snapshot('part', (SELECT snapshot_id FROM lake.refs('part') WHERE name = 'main'));
+CREATE TABLE keyed (id int PRIMARY KEY, unit int) USING iceberg WITH (server = 'convert');
+INSERT INTO keyed VALUES (1, 1);
+ALTER TABLE keyed ALTER unit TYPE int USING 450;
+SELECT FROM lake.revert_snapshot('keyed', ref => 'main', on_conflict => 'skip');
 SELECT price FROM lake.at(NULL::part, :converted);
 SELECT id FROM lake.at(NULL::part, :converted) ORDER BY id;
 \set VERBOSITY terse

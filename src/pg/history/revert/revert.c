@@ -219,6 +219,18 @@ check_added_types(const RevertRequest *request, int64 snapshot_id)
 							"snapshot.");
 }
 
+/* Refuses to revert the conversion itself, whose removed rows have the earlier type. */
+static void
+check_removed_types(const RevertRequest *request, const RevertPath *path)
+{
+	const PathCommit *commit = &path->commits[path->range.first];
+	const LakeSnapshot *parent = find_snapshot(request->relation, commit->base_id);
+
+	if (parent != NULL && parent->total_records != 0 &&
+		snapshot_has_operation(&commit->info, "overwrite"))
+		check_added_types(request, commit->base_id);
+}
+
 /* Does a summary have this entry, with exactly this number? */
 static bool
 summary_equals(const SnapshotInfo *info, const char *key, uint64 number)
@@ -292,6 +304,7 @@ choose_rows(const RevertRequest *request, ConflictAction action)
 	if (!is_single(request))
 		check_added_types(request, whole_range(request).last_id);
 	check_schema_changes(request, request->path);
+	check_removed_types(request, request->path);
 	check_moved_rows(request, request->path);
 	return revert_rows(request->relation, request->path,
 					   plan_first_commit(request, request->path), action);
