@@ -148,6 +148,12 @@ COMMENT ON FUNCTION lake_private.recall_conflicts IS
 
 GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
 
+CREATE FUNCTION lake_private.guard(oid) RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_guard' LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.guard IS
+  'internal: stops a query that would miss cold rows because the library is not preloaded';
+GRANT EXECUTE ON FUNCTION lake_private.guard TO PUBLIC;
+
 CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_tier_counts'
   LANGUAGE C STABLE PARALLEL RESTRICTED;
@@ -243,3 +249,15 @@ CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
 ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
   'makes mirrors follow CREATE and ALTER commands';
+
+--
+-- Transparent tables
+--
+
+ALTER TABLE lake_private.mirror_state ADD restore smallint, ADD dumped_rows bigint;
+ALTER TABLE lake.mirror_dump ADD row_count bigint;
+
+CREATE FUNCTION lake_private.update_tiering() RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_update_tiering' LANGUAGE C;
+SELECT lake_private.update_tiering();
+DROP FUNCTION lake_private.update_tiering();

@@ -1541,7 +1541,9 @@ CREATE TABLE lake_private.mirror_state (
   resume_at timestamptz,
   expired_at timestamptz,
   evicted_refresh bigint,
-  eviction bigint
+  eviction bigint,
+  restore smallint,
+  dumped_rows bigint
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
@@ -1705,6 +1707,12 @@ COMMENT ON FUNCTION lake_private.recall_conflicts IS
 
 GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
 
+CREATE FUNCTION lake_private.guard(oid) RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_guard' LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.guard IS
+  'internal: stops a query that would miss cold rows because the library is not preloaded';
+GRANT EXECUTE ON FUNCTION lake_private.guard TO PUBLIC;
+
 CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_tier_counts'
   LANGUAGE C STABLE PARALLEL RESTRICTED;
@@ -1792,7 +1800,8 @@ CREATE TABLE lake.mirror_dump (
   refresh bigint,
   eviction bigint,
   stale text,
-  entries text[]
+  entries text[],
+  row_count bigint
 );
 CREATE TABLE lake.schema_origins (LIKE lake_private.schema_origins,
   CONSTRAINT is_empty CHECK (false));

@@ -5,7 +5,7 @@
 \i :srcdir/sql/include/transparent.psql
 \set ECHO all
 SELECT source, transparent FROM lake.mirrors WHERE source::text IN ('events', 'parted') ORDER BY 1;
-SELECT count(*), (SELECT count(*) FROM ONLY events), (SELECT count(*) FROM parted), to_regclass('parted_old')
+SELECT count(*), (lake.tier_counts('events')).hot_rows, (SELECT count(*) FROM parted), to_regclass('parted_old')
 FROM events;
 
 -- The halves select the members of a document, which adds columns to their union.
@@ -14,7 +14,7 @@ INSERT INTO notes SELECT id, at, CASE WHEN id % 9 > 0 THEN to_jsonb(e) END FROM 
 CREATE TABLE :twin.notes AS TABLE notes;
 SELECT FROM lake.mirror('notes', :'test') m, lake.set_tiering(m, 'at', '90 days', transparent => true);
 CALL lake.refresh_mirrors('notes');
-SELECT count(*) FROM ONLY notes;
+SELECT hot_rows FROM lake.tier_counts('notes');
 SELECT same(query) FROM unnest(ARRAY[
   $$SELECT doc ->> 'state', count(doc) FROM notes GROUP BY 1$$,
   $$SELECT id, doc -> 'code' FROM notes WHERE doc @> '{"tenant": 1}' AND id > 9$$,
@@ -111,12 +111,7 @@ FETCH ALL FROM c;
 FETCH BACKWARD 2 FROM c;
 COMMIT;
 
--- These see only the hot rows.
-COPY (SELECT count(*) FROM ONLY events) TO STDOUT;
-\copy events (id) TO PROGRAM 'wc -l'
-SELECT count(*) FROM parted_new;
-
--- The function for that applies to the source and to its mirror.
+-- lake.tier_counts() applies to the source and to its mirror.
 SELECT * FROM unnest('{events, parted, parted_lake}'::regclass[]) t, lake.tier_counts(t);
 SELECT lake.tier_counts('tenants');
 
@@ -253,7 +248,7 @@ CREATE TABLE usual (id int PRIMARY KEY, day date);
 INSERT INTO usual VALUES (1, '2020-01-01'), (2, current_date);
 SELECT FROM lake.mirror('usual', 'transparent') m, lake.set_tiering(m, 'day', '1 day');
 CALL lake.refresh_mirrors('usual');
-\set counts 'SELECT count(*), (SELECT count(*) FROM ONLY usual) FROM usual;'
+\set counts 'SELECT count(*), (lake.tier_counts(''usual'')).hot_rows FROM usual;'
 :counts
 SELECT FROM lake.set_tiering('usual', transparent => false);
 SELECT FROM lake.set_tiering('usual', 'day', '2 days');

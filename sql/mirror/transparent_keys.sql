@@ -191,7 +191,7 @@ ALTER TABLE parted_old ADD CHECK (id <= 20);
 BEGIN;
 DROP TABLE parted_old;
 CREATE TABLE parted_old (LIKE parted, CHECK (id < 30));
-ALTER TABLE parted ATTACH PARTITION parted_old DEFAULT;
+ALTER TABLE parted ATTACH PARTITION parted_old FOR VALUES FROM (MINVALUE) TO (current_date - 90);
 ROLLBACK;
 
 -- What cannot be enforced is refused.

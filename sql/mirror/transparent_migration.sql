@@ -26,7 +26,7 @@ BEGIN
 END $$;
 \set compare 'SELECT count(*), (SELECT count(*) FROM (TABLE t EXCEPT ALL TABLE twin) a) + (SELECT count(*) FROM (TABLE twin EXCEPT ALL TABLE t) b) FROM t;'
 :compare
-SELECT count(*) FROM ONLY t;
+SELECT hot_rows FROM lake.tier_counts('t');
 
 \echo == the table must have a key at COMMIT
 ALTER TABLE t DROP CONSTRAINT t_pkey;
@@ -74,7 +74,7 @@ COMMIT;
 :compare
 CALL lake.refresh_mirrors('t');
 :compare
-SELECT count(*) FROM ONLY t;
+SELECT hot_rows FROM lake.tier_counts('t');
 
 \echo == the key goes with its column
 BEGIN;

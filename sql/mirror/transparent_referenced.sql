@@ -50,7 +50,7 @@ ALTER TABLE posts ALTER id TYPE bigint, ALTER parent TYPE bigint;
 DELETE FROM posts WHERE id = 5;
 SELECT array_agg(id ORDER BY id) FROM posts;
 SELECT lake.stop_tiering('posts') >= 0;
-SELECT array_agg(id ORDER BY id) FROM ONLY posts;
+SELECT * FROM lake.tier_counts('posts');
 
 -- Nothing may delete the rows behind the key's back.
 DELETE FROM events_lake WHERE id = 38;

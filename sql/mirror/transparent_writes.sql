@@ -8,10 +8,10 @@
 -- Returns the number of rows that a statement recalls without deleting them, and undoes it.
 CREATE FUNCTION recalled(statement text) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
-  before bigint = count(*) FROM ONLY events;
+  before bigint = hot_rows FROM lake.tier_counts('events');
 BEGIN
   EXECUTE statement;
-  RAISE '%', (SELECT count(*) FROM ONLY events) - before;
+  RAISE '%', (lake.tier_counts('events')).hot_rows - before;
 EXCEPTION WHEN raise_exception THEN
   RETURN SQLERRM;
 END $$;
@@ -82,7 +82,7 @@ INSERT INTO statements (statement) VALUES
   ('DELETE FROM events WHERE id IN (SELECT id FROM events WHERE id = %s) RETURNING id'),
   ('DELETE FROM events WHERE id = (SELECT id FROM events WHERE id = %s LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id'),
   ('DELETE FROM events WHERE id = (SELECT %s + random()::int * 0) RETURNING id'),
-  ('DELETE FROM events WHERE ctid IN (SELECT ctid FROM ONLY events WHERE id = %s) RETURNING id'),
+  ('DELETE FROM events WHERE ctid IN (SELECT ctid FROM events WHERE id = %s AND at > ago(90)) RETURNING id'),
   ('WITH k AS (SELECT %s AS id), d AS (DELETE FROM events WHERE id IN (TABLE k) RETURNING id) TABLE d'),
   ('WITH d AS (DELETE FROM events WHERE id = %s) SELECT 0'),
   ('WITH i AS (INSERT INTO tenants VALUES (%s + 100) RETURNING id) DELETE FROM events e USING i WHERE e.id = i.id - 100 RETURNING e.id'),
@@ -221,14 +221,6 @@ ROLLBACK TO s;
 FETCH kept;
 ROLLBACK;
 
--- A cold row needs its partition.
-BEGIN;
-DROP TABLE parted_old;
-SELECT try('DELETE FROM parted WHERE id = 39 RETURNING id');
-CREATE TABLE parted_rest PARTITION OF parted DEFAULT;
-SELECT try('DELETE FROM parted WHERE id = 39 RETURNING id, tableoid::regclass');
-ROLLBACK;
-
 -- A large partition is emptied at once, and has other column numbers than its parent.
 CREATE TABLE parted_big (amount int, gone int, tenant int, at date NOT NULL, id int NOT NULL);
 ALTER TABLE parted_big DROP gone;
@@ -245,15 +237,6 @@ SELECT FROM events WHERE id = 38 FOR UPDATE;
 SELECT FROM lake.set_tiering('events', keep_lake => '170 days');
 CALL lake.refresh_mirrors('events');
 SELECT count(*) FROM events WHERE at < ago(171);
-
--- TRUNCATE
-TRUNCATE events;
-TRUNCATE tenants CASCADE;
-TRUNCATE parted_old;
-TRUNCATE parted_new;
-DELETE FROM events_lake;
-TRUNCATE events;
-SELECT count(*), (SELECT count(*) FROM parted) FROM events;
 
 DROP SCHEMA transparent_writes, transparent_writes_twin CASCADE;
 DROP ROLE regress_transparent_writer;

@@ -9,6 +9,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -44,6 +45,7 @@
 #include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/ddl/whole_restore.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -51,9 +53,13 @@
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/cold_truncate.h"
+#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/dump_access.h"
+#include "pg/mirror/transparent/early_validation.h"
 #include "pg/mirror/transparent/expand_tables.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/transparent/run_checks.h"
@@ -173,7 +179,7 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
-	expansion = expand_transparent_tables(query, text);
+	expansion = expand_transparent_tables(query);
 
 	/*
 	 * Skip our rewrites if there are checks, which they could turn into
@@ -339,6 +345,23 @@ call_executor_start(void *arg)
 	next_executor_start(call->query, call->eflags);
 }
 
+/* Likewise, for pg_dump's query on a transparent table. */
+static void
+start_dump_query(void *arg)
+{
+	int			restrictions = dump_access_begin(true);
+
+	PG_TRY();
+	{
+		call_executor_start(arg);
+	}
+	PG_FINALLY();
+	{
+		dump_access_end(restrictions);
+	}
+	PG_END_TRY();
+}
+
 /* Starts the executor far enough for statement_start() to evaluate subqueries. */
 static void
 start_plan(QueryDesc *query, int eflags)
@@ -346,8 +369,10 @@ start_plan(QueryDesc *query, int eflags)
 	uint64		scans_before = scans_begun;
 	List	   *tables = eflags & EXEC_FLAG_EXPLAIN_ONLY ? NIL :
 		query_tables_to_run(query->plannedstmt);
+	bool		is_dump = dump_access_admits_plan(query->plannedstmt);
 
-	lake_relations_expect(tables, call_executor_start, &(StartCall) {query, eflags});
+	lake_relations_expect(tables, is_dump ? start_dump_query : call_executor_start,
+						  &(StartCall) {query, eflags});
 	if (scans_begun != scans_before)
 		sort_link_scans(query, vector_hooks.link_sort);
 }
@@ -453,13 +478,16 @@ lake_executor_end(QueryDesc *query)
 	xact_end_statement();
 }
 
-/* The object access hook cannot tell which command drops an object. */
+/* The object access hook and the planner cannot tell which command calls them. */
 static pg_noinline void
 run_next_utility(UtilityCall *call, bool is_read_only_tree)
 {
 	const Node *statement = call->statement->utilityStmt;
 	bool		was_dropping = before_drop_is_active;
+	const AlterTableStmt *outer = early_validation_command;
 
+	early_validation_command = IsA(statement, AlterTableStmt) ? (const AlterTableStmt *) statement :
+		NULL;
 	before_drop_is_active = IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt);
 	PG_TRY();
 	{
@@ -468,6 +496,7 @@ run_next_utility(UtilityCall *call, bool is_read_only_tree)
 	PG_FINALLY();
 	{
 		before_drop_is_active = was_dropping;
+		early_validation_command = outer;
 	}
 	PG_END_TRY();
 }
@@ -481,6 +510,28 @@ runs_our_script(const Node *statement)
 		return strcmp(((const CreateExtensionStmt *) statement)->extname, "lakefdw") == 0;
 	return IsA(statement, AlterExtensionStmt) &&
 		strcmp(((const AlterExtensionStmt *) statement)->extname, "lakefdw") == 0;
+}
+
+/* Runs a command, with the steps that it needs if it concerns a transparent table. */
+static void
+run_with_cold_rows(UtilityCall *call, bool is_read_only_tree)
+{
+	const Node *statement = call->statement->utilityStmt;
+	const CopyStmt *copy = IsA(statement, CopyStmt) ? (const CopyStmt *) statement : NULL;
+	Oid			yielded;
+
+	if (gap_partition_ignores(statement))
+		return;
+	yielded = gap_partitions_yield(statement, call->source);
+	if (copy != NULL)
+		dump_access_prepare_copy(call);
+	if (IsA(statement, TruncateStmt))
+		cold_truncate_prepare((const TruncateStmt *) statement);
+	run_next_utility(call, is_read_only_tree);
+	if (OidIsValid(yielded))
+		gap_partitions_fill(yielded, GAP_WITH_ROWS);
+	if (copy != NULL && copy->is_from)
+		whole_restore_check(RangeVarGetRelid(copy->relation, NoLock, true));
 }
 
 static void
@@ -530,7 +581,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		pin_share_with_copies();
 		io_stats_begin_statement();
 	}
-	run_next_utility(&call, is_read_only_tree);
+	run_with_cold_rows(&call, is_read_only_tree);
 	pending_check_run(batches_before);
 	if (is_set_constraints)
 		pending_check_set_constraints((ConstraintsSetStmt *) statement->utilityStmt);

@@ -64,7 +64,7 @@ SELECT customer, sum(amount) FROM orders_lake GROUP BY customer ORDER BY 2 DESC 
 -- 8. Keep 90 days in PostgreSQL, and older orders only in the lake.  A view keeps its total.
 CREATE INDEX ON orders (day);
 CREATE VIEW revenue AS SELECT sum(amount) AS total FROM orders;
-SELECT total, (SELECT count(*) FROM ONLY orders) AS rows_in_postgresql FROM revenue;
+SELECT total, (lake.tier_counts('orders')).hot_rows AS rows_in_postgresql FROM revenue;
 SELECT * FROM lake.set_tiering('orders', 'day', keep_local => '90 days', transparent => true);
 CALL lake.refresh_mirrors();
-SELECT total, (SELECT count(*) FROM ONLY orders) AS rows_in_postgresql FROM revenue;
+SELECT total, (lake.tier_counts('orders')).hot_rows AS rows_in_postgresql FROM revenue;

@@ -16,7 +16,7 @@ my ($status, $output, $errors) = $node->psql('postgres', slurp_file("$tests/demo
 is($status, 0, 'the demo succeeds');
 like($errors, qr/\A.*NOTICE: .* is unreachable\z/, '... with only the message about tiering');
 cmp_ok($output =~ tr/\n//, '<=', 142, 'it leaves room for the lines of demo.sh, within 150');
-is($node->safe_psql('postgres', 'SELECT count(*), (SELECT count(*) < 5000 FROM ONLY orders) FROM orders'),
+is($node->safe_psql('postgres', "SELECT count(*), (lake.tier_counts('orders')).hot_rows < 5000 FROM orders"),
 	'20001|t', 'old orders are only in the lake');
 is($node->safe_psql('postgres', 'SELECT max(amount) <= 200, sum(customer) FILTER (WHERE id = 42) FROM shop.sales'),
 	't|1', 'the job is undone, and the update after it is kept');

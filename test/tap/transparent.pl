@@ -1,5 +1,5 @@
 # Transparent tables in dumps, on a standby, in publications and in parallel plans.  Whatever copies
-# the table must get only its hot rows, and queries on the copy must return the cold ones too.
+# the table must get all of its rows.  tiering_restore.pl has the restores that lack some.
 use strict;
 use warnings;
 use Lake;
@@ -84,7 +84,7 @@ sql("CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw O
 is_transparent('the tables are transparent');
 all_return("SELECT * FROM lake.tier_counts('%')", '3|2', 'and their cold rows have left');
 
-# ---- a dump has only the hot rows ----
+# ---- a dump has all rows ----
 
 # Under row-level security, COPY runs a query.
 my @AS_DUMPER = ('--enable-row-security', '--username=dumper');
@@ -95,7 +95,8 @@ foreach my $options ([], ['--inserts'], ['--load-via-partition-root'], [ '--load
 	my $errors = dump_to($name, @$options);
 	my ($text) = $name =~ /-F/ ? run_command([ 'pg_restore', '-f', '-', "$dir/$name" ]) : slurp("$dir/$name");
 
-	is($errors . join(' ', $text =~ /(hot|cold)-note/g), join(' ', ('hot') x (3 * @TABLES)), "pg_dump @$options");
+	is($errors . join(' ', sort $text =~ /(hot|cold)-note/g), join(' ', ('cold') x (2 * @TABLES), ('hot') x (3 * @TABLES)),
+		"pg_dump @$options");
 }
 
 # ---- a restored table is transparent ----
@@ -107,10 +108,11 @@ sub check_restored
 	is($errors, '', "$name: the restore has no errors");
 	all_return('TABLE %_ids', $ALL, "$name: a materialized view has the cold rows");
 	is_transparent("$name: transparent before the claim");
-	is(scalar(() = messages(for_all('DELETE FROM % WHERE id = 1')) =~ /55000: .* might be a copy/g),
-		scalar @TABLES, "$name: a change of a cold row needs the claim");
+	all_return("SELECT * FROM lake.tier_counts('%')", '5|0', "$name: no row is cold");
+	all_return("BEGIN; DELETE FROM % WHERE id = 1 RETURNING id; ROLLBACK", 1, "$name: old rows can be changed");
 	sql($CLAIM);
-	all_return("BEGIN; DELETE FROM % WHERE id = 1 RETURNING id; ROLLBACK", 1, "$name: ... and then succeeds");
+	all_return("SELECT count(*) FROM lake.refs('%_lake') WHERE name LIKE 'restore_' || chr(37)", 1,
+		"$name: the claim tags the former version");
 	return is_transparent("$name: transparent after the claim");
 }
 
@@ -207,7 +209,7 @@ sql("CREATE EXTENSION lakefdw; CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw O
 	CREATE TYPE tenant.pair AS (a int, b int);
 	CREATE TABLE tenant.t (id int PRIMARY KEY, at date, n int, d numeric(4, 2), p tenant.pair); INSERT INTO tenant.t VALUES (1, '2000-01-01');
 	SELECT lake.mirror('tenant.t', 'lake'), lake.set_tiering('tenant.t', 'at', '90 days', transparent => true); $REFRESH");
-complaints('pg_dump', '--no-sync', '-Fc', '-d', $node->connstr('tenants'), '-f', "$dir/tenants.dump");
+complaints('pg_dump', '--no-sync', '-Fc', '-d', $node->connstr('tenants'), '-f', "$dir/tenants.dump", '--exclude-table-data=tenant.t');
 new_database();
 is(restore('tenants.dump', '--schema-only'), '', "a schema-only restore of an ordinary role's table has no errors");
 is(sql("SET ROLE tenant; ALTER TABLE tenant.t ALTER n TYPE bigint USING n * 100, DROP p;
@@ -266,7 +268,17 @@ is(sql("PREPARE ids AS SELECT $IDS FROM app.plain; EXECUTE ids;\n" . join '',
 		map { on_primary("SELECT lake.set_tiering('app.plain', transparent => $_)") . "EXECUTE ids;\n" } qw(false true)),
 	"$ALL\n$HOT\n$ALL", 'its cached plans follow the choice');
 
-# ---- a subscription gets only the hot rows ----
+# Without the library, a query must not return just the hot rows.
+$standby->append_conf('postgresql.conf', "shared_preload_libraries = ''");
+$standby->restart;
+like(messages($_), qr/55000: .* lakefdw is not preloaded/, "$_ fails on a server that does not preload lakefdw")
+  foreach 'TABLE app.plain', 'SELECT count(*) FROM shop.parts', 'TABLE shop.parts_2000';
+unlike((run_command([ 'pg_dump', '-d', $standby->connstr('original') ]))[0], qr/"row_count"/,
+	'... and its dumps do not claim to have all rows');
+$standby->append_conf('postgresql.conf', "shared_preload_libraries = 'lakefdw'");
+$standby->restart;
+
+# ---- a subscription gets all rows ----
 
 # The subscriber needs another cluster.
 $standby->promote;
@@ -283,7 +295,7 @@ foreach my $publications ('whole, filtered', 'by_root, filtered')
 		PUBLICATION $publications");
 	$standby->poll_query_until('subscriber', "SELECT bool_and(srsubstate IN ('s', 'r')) FROM pg_subscription_rel")
 	  or die 'timed out waiting for the copy';
-	all_return("SELECT $IDS FROM %", $HOT, "a subscription to $publications copies the hot rows");
+	all_return("SELECT $IDS FROM %", $ALL, "a subscription to $publications copies all rows");
 	sql('DROP SUBSCRIPTION s');
 }
 $standby->stop;
@@ -296,9 +308,14 @@ new_database('TEMPLATE original');
 sql($CLAIM . $REFRESH . for_all('DROP MATERIALIZED VIEW %_ids'));
 my ($sources) = run_command([ 'pg_dump', '--clean', '-d', $node->connstr('copy'), '-T', '*.*_lake',
 	map { ('-t', "$_*") } @TABLES ]);
-like(messages($sources), qr/WARNING: .* of mirror "plain_lake" is no longer transparent/,
+like(messages($sources), qr/WARNING: .* mirror "plain_lake" is detached/,
 	'restoring only the sources detaches their mirrors, with a warning');
-all_return("SELECT $IDS FROM %", '3 4', 'they are then plain tables');
+is(scalar(() = messages(for_all($_)) =~ /55000: cannot use table/g), scalar @TABLES, "$_ then fails")
+  foreach 'TABLE %', 'COPY % TO STDOUT', 'DELETE FROM %', 'TRUNCATE %', 'ALTER TABLE % DROP note',
+  "INSERT INTO % VALUES (9, '2999-01-01')";
+like(messages('TABLE app.parts_2000'), qr/55000: cannot use table/, '... and so does a query on a partition');
+all_return("BEGIN; SELECT FROM lake.set_tiering('%_lake', transparent => false); SELECT $IDS FROM %; ROLLBACK", $ALL,
+	'they can be made plain tables');
 sql(for_all("SELECT lake.attach_mirror('%', mirror, 'at', tiering_boundary) FROM lake.mirrors
 	WHERE mirror = '%_lake'::regclass"));
 is_transparent('lake.attach_mirror() makes them transparent again');

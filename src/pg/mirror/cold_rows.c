@@ -34,8 +34,14 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/transparency.h"
 #include "pg/transaction/lock.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+/* How long cold rows that were removed in bulk can be recovered */
+#define RECOVERY_MS (7 * USECS_PER_DAY / 1000)
 
 const LakeRelation *
 cold_rows_open_table(const Mirror *mirror)
@@ -84,6 +90,25 @@ cold_rows_change(const Mirror *mirror, void (*function) (void *arg), void *arg)
 	use_lake_table(mirror, function, arg);
 }
 
+void
+cold_rows_retain_version(Oid target, const LakeSnapshot *version, const char *name)
+{
+	const LakeRelation *relation;
+	HistoryChange tag = {
+		.kind = HISTORY_SET_REF, .ref = name, .is_tag = true, .snapshot_id = version->id,
+		.seen_id = -1, .max_snapshot_age_ms = -1, .min_snapshots_to_keep = -1
+	};
+
+	/* Add the age of the snapshot, from which that of a tag is counted. */
+	tag.max_ref_age_ms = RECOVERY_MS + Max(lake_now_ms() - Max(version->timestamp_ms, 0), 0);
+	ddl_push_snapshot();
+	relation = history_open(target, InvalidOid);
+	if (table_find_ref(lake_current_arena(), relation->table, name) != NULL)
+		tag.seen_id = version->id;
+	(void) history_change_add(relation, &tag, NULL);
+	PopActiveSnapshot();
+}
+
 /* The arguments and the result of mirror_run_query() */
 typedef struct LakeQuery
 {
@@ -115,16 +140,15 @@ cold_rows_query_lake(const Mirror *mirror, Query *query, RowCallback callback, v
 }
 
 uint64
-cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition)
+cold_rows_visit(const Mirror *mirror, QueryScope *scope, const char *sql, const List *types,
+				RowCallback callback, void *arg)
 {
-	const char *sql = psprintf("%s WHERE %s",
-							   mirror_rows_sql(scope, mirror->target, NIL), condition);
-	LakeQuery	run = {.mirror = mirror};
+	LakeQuery	run = {.mirror = mirror, .callback = callback, .arg = arg};
 	SavedIdentity caller;
 
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
-	run.query = internal_select(scope, sql, NIL);
+	run.query = internal_select(scope, sql, types);
 	caller = mirror_writer_become(mirror);
 
 	/* The transaction can be pinned to a version that lacks some cold values. */
@@ -133,6 +157,15 @@ cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition)
 	identity_restore(&caller);
 	PopActiveSnapshot();
 	return run.rows;
+}
+
+uint64
+cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition)
+{
+	const char *rows = mirror_rows_sql(scope, mirror->target, NIL);
+
+	return cold_rows_visit(mirror, scope, psprintf("%s WHERE %s", rows, condition), NIL, NULL,
+						   NULL);
 }
 
 /* ---- UPDATE and DELETE on the mirror of a transparent table ---- */

@@ -31,9 +31,22 @@ extern void cold_rows_read(const Mirror *mirror, void (*function) (void *arg), v
  */
 extern void cold_rows_change(const Mirror *mirror, void (*function) (void *arg), void *arg);
 
+/*
+ * Tags a version of the lake table for seven days, since a mirror keeps only hours of history.  The
+ * caller must be a function of cold_rows_change(), and run as the mirror's owner.
+ */
+extern void cold_rows_retain_version(Oid target, const LakeSnapshot *version, const char *name);
+
 /* Like mirror_run_query(), but the foreign table has just the rows of the lake's main branch. */
 extern uint64 cold_rows_query_lake(const Mirror *mirror, Query *query, RowCallback callback,
 								   void *arg);
+
+/*
+ * Runs a query whose columns have the listed types in the latest state, and returns its number of
+ * rows.  In it, the foreign table has just the cold rows.  callback may be NULL.
+ */
+extern uint64 cold_rows_visit(const Mirror *mirror, QueryScope *scope, const char *sql,
+							  const List *types, RowCallback callback, void *arg);
 
 /* Counts the cold rows that satisfy a condition, which LIMIT may follow, in the latest state. */
 extern uint64 cold_rows_count(const Mirror *mirror, QueryScope *scope, const char *condition);

@@ -13,6 +13,7 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/comment.h"
 #include "commands/extension.h"
@@ -33,6 +34,7 @@
 #include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/cold/key_summary.h"
 #include "pg/mirror/cold/pending_check.h"
+#include "pg/mirror/cold/table_guard.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/util/compat.h"
@@ -377,10 +379,11 @@ is_newer_than(HeapTuple row, Snapshot snapshot)
 
 /*
  * Returns the OIDs of the tables that are transparent under a snapshot.  Unless since is NULL, only
- * the rows of the registry that are newer than that snapshot count.
+ * the rows of the registry that are newer than that snapshot count.  With is_detached, returns the
+ * foreign tables of the transparent mirrors that have no source instead.
  */
 static List *
-transparent_sources(Snapshot snapshot, Snapshot since)
+transparent_sources(Snapshot snapshot, Snapshot since, bool is_detached)
 {
 	Relation	rel = private_table_open("mirrors", AccessShareLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
@@ -395,8 +398,9 @@ transparent_sources(Snapshot snapshot, Snapshot since)
 		if (since != NULL && !is_newer_than(row, since))
 			continue;
 		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
-		if (DatumGetBool(values[MIRROR_TRANSPARENT]) && !nulls[MIRROR_SOURCE])
-			sources = lappend_oid(sources, DatumGetObjectId(values[MIRROR_SOURCE]));
+		if (DatumGetBool(values[MIRROR_TRANSPARENT]) && nulls[MIRROR_SOURCE] == is_detached)
+			sources = lappend_oid(sources, DatumGetObjectId(values[is_detached ? MIRROR_TARGET :
+																   MIRROR_SOURCE]));
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
@@ -406,14 +410,20 @@ transparent_sources(Snapshot snapshot, Snapshot since)
 List *
 mirror_transparent_sources(Snapshot snapshot)
 {
-	return transparent_sources(snapshot, NULL);
+	return transparent_sources(snapshot, NULL, false);
+}
+
+List *
+mirror_detached_transparent(void)
+{
+	return transparent_sources(NULL, NULL, true);
 }
 
 bool
 mirror_was_transparent(Oid source, Snapshot snapshot)
 {
-	List	   *visible = transparent_sources(snapshot, NULL);
-	List	   *newer = transparent_sources(SnapshotAny, snapshot);
+	List	   *visible = transparent_sources(snapshot, NULL, false);
+	List	   *newer = transparent_sources(SnapshotAny, snapshot, false);
 	bool		is_found = list_member_oid(visible, source) || list_member_oid(newer, source);
 
 	/* An SQL function keeps its memory context across any number of calls. */
@@ -620,6 +630,22 @@ change_transparency(const Mirror *mirror, Relation registry)
 	/* A session learns of the change when it locks the table. */
 	mirror_lock_exclusively(was_transparent ? old : mirror);
 	CacheInvalidateRelcache(registry);
+
+	/* A parallel restore may be loading the partitions. */
+	if (!was_transparent && !mirror_is_being_restored(mirror))
+		(void) find_all_inheritors(mirror->source, AccessExclusiveLock, NULL);
+}
+
+void
+mirror_set_guards(const Mirror *mirror, Oid source)
+{
+	bool		is_guarded = mirror->is_transparent && mirror->phase != MIRROR_ENDED;
+
+	if (is_guarded && !relation_exists(source))
+		return;
+	if (table_guard_set(mirror->target,
+						is_guarded ? find_all_inheritors(source, NoLock, NULL) : NIL))
+		CacheInvalidateRelcacheByRelid(mirror_registry());
 }
 
 /* Removes what is derived from the cold rows of a mirror, if it has been transparent. */
@@ -688,6 +714,10 @@ mirror_store(const Mirror *mirror)
 			options = ddl_with_option(options, "leftover", NULL);
 		CacheInvalidateRelcacheByRelid(mirror->target);
 		ddl_store_table_options(mirror->target, options);
+
+		/* A restore must not lock the partitions until it creates triggers. */
+		if (mirror->phase != MIRROR_RESTORED || !mirror->is_transparent)
+			mirror_set_guards(mirror, mirror->source);
 	}
 	CommandCounterIncrement();
 }

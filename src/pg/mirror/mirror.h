@@ -80,6 +80,9 @@ extern Oid	mirror_registry(void);
 /* Returns the OIDs of the transparent tables under a snapshot, or of the latest for NULL. */
 extern List *mirror_transparent_sources(Snapshot snapshot);
 
+/* Returns the OIDs of the foreign tables of the detached mirrors whose sources were transparent. */
+extern List *mirror_detached_transparent(void);
+
 /*
  * Is a table transparent under an MVCC snapshot, or has another transaction made it so at any time
  * since?
@@ -99,6 +102,12 @@ extern const char *mirror_tiering_column(Oid target);
  * 55000 if a transparent table would lose its key or its mirror.
  */
 extern void mirror_store(const Mirror *mirror);
+
+/*
+ * Gives a locked table and its partitions the guards (cold/table_guard.c) of a mirror whose policy
+ * is transparent, and removes all others.  A detached mirror keeps its guards if source is invalid.
+ */
+extern void mirror_set_guards(const Mirror *mirror, Oid source);
 
 /*
  * Did the foreign table still exist when the definition was read?  A definition outlives its table

@@ -612,11 +612,6 @@ mirror_warn_detached(const Mirror *mirror, const char *reason)
 			errmsg("mirror \"%s\" is detached from its source", get_rel_name(mirror->target)),
 			errdetail_internal("%s", reason),
 			mirror_attach_hint(mirror->target));
-	if (mirror->is_transparent)
-		ereport(WARNING,
-				errmsg("the former source of mirror \"%s\" is no longer transparent",
-					   get_rel_name(mirror->target)),
-				errdetail("Queries on it return only its hot rows until the mirror is attached again."));
 }
 
 void

@@ -11,6 +11,7 @@
 #include "nodes/nodeFuncs.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
@@ -169,6 +170,18 @@ name_columns(Node *node, void *rel)
 		return expression_tree_mutator(node, name_columns, rel);
 	return internal_column("s", NameStr(*attnumAttName(rel, ((Var *) node)->varattno)),
 						   exprType(node));
+}
+
+const char *
+mirror_partition_sql(QueryScope *scope, Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	Node	   *bounds = (Node *) make_ands_explicit(RelationGetPartitionQual(rel));
+	const char *sql = user_code_in_expression(bounds) ? NULL :
+		internal_expression(scope, name_columns(bounds, rel));
+
+	table_close(rel, NoLock);
+	return sql;
 }
 
 /*

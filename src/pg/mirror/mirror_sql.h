@@ -31,6 +31,12 @@ extern char *mirror_source_rows_sql(QueryScope *scope, const Mirror *mirror, con
  */
 extern char *mirror_queued_rows_sql(QueryScope *scope, const Mirror *mirror, const List *columns);
 
+/*
+ * Returns a condition that the mirror's row with the alias s belongs to a locked partition of the
+ * source, or NULL if that needs a user-defined function.
+ */
+extern const char *mirror_partition_sql(QueryScope *scope, Oid relid);
+
 /* Returns a condition that the rows with the aliases s and q have the same key. */
 extern char *mirror_same_key_sql(QueryScope *scope, const Mirror *mirror);
 

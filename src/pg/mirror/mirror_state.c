@@ -47,6 +47,8 @@ enum
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
 	STATE_OBSOLETE,				/* always null */
+	STATE_RESTORE,				/* from here on, missing in version 0.10.0 */
+	STATE_DUMPED_ROWS,
 	STATE_COLUMNS
 };
 
@@ -88,7 +90,7 @@ mirror_state_read(Oid target, Snapshot snapshot)
 
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		Datum		values[STATE_COLUMNS];
+		Datum		values[STATE_COLUMNS] = {0};
 		bool		nulls[STATE_COLUMNS];
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
@@ -106,6 +108,8 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
+			state.tiering.restore = DatumGetInt16(values[STATE_RESTORE]);
+			state.tiering.dumped_rows = DatumGetInt64(values[STATE_DUMPED_ROWS]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -140,7 +144,9 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
 		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
-		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh)
+		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh),
+		[STATE_RESTORE] = Int16GetDatum(state->tiering.restore),
+		[STATE_DUMPED_ROWS] = Int64GetDatum(state->tiering.dumped_rows)
 	};
 	bool		nulls[STATE_COLUMNS] = {
 		[STATE_REFRESH] = !state->is_copied,

@@ -30,6 +30,14 @@ typedef struct StaleRows
 	bytea	   *bounds;			/* see stale_rows.c; NULL for the other kinds */
 } StaleRows;
 
+/* What is known of a restored source; see ddl/whole_restore.c.  These values are stored. */
+typedef enum RestoredRows
+{
+	RESTORE_UNCOUNTED,			/* or it has not been restored */
+	RESTORE_AWAITS_ROWS,		/* the dump has TieringState.dumped_rows */
+	RESTORE_IS_WHOLE			/* those have arrived, so no row is cold */
+} RestoredRows;
+
 typedef struct TieringState
 {
 	Timestamp	boundary;		/* see boundary.h */
@@ -38,6 +46,8 @@ typedef struct TieringState
 	TimestampTz resume_at;		/* the worker does no tiering before this time */
 	TimestampTz expired_at;		/* when it last applied keep_lake */
 	int64		refresh;		/* the last one that an eviction relied on */
+	RestoredRows restore;		/* until the claim */
+	int64		dumped_rows;
 } TieringState;
 
 typedef struct MirrorState

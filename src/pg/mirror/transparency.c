@@ -22,13 +22,18 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/catalog_identity.h"
+#include "pg/mirror/cold/table_guard.h"
 #include "pg/mirror/transparency.h"
+#include "pg/planner/hooks/planner_hook.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tiering_boundary);
 PG_FUNCTION_INFO_V1(lakefdw_system_column);
+PG_FUNCTION_INFO_V1(lakefdw_guard);
 
 /* ---- the tables ---- */
 
@@ -38,9 +43,13 @@ static struct
 	Oid			registry;		/* lake_private.mirrors, or InvalidOid */
 	List	   *sources;		/* in CacheMemoryContext */
 	List	   *former;			/* others that a snapshot may see as such */
+	List	   *detached;		/* mirrors whose sources were transparent */
 }			tables;
 
 static bool is_preloaded = false;
+
+/* The start of the statement that has loaded the library */
+static TimestampTz loaded_by;
 
 /*
  * Relcache invalidation callback: discards the lists of tables.  mirror_store() invalidates the
@@ -61,6 +70,7 @@ load_tables(void)
 	SnapshotData any;
 	List	   *sources = NIL;
 	List	   *recent = NIL;
+	List	   *detached = NIL;
 	uint64		invalidations;
 
 	/*
@@ -74,16 +84,20 @@ load_tables(void)
 		if (!OidIsValid(tables.registry))
 			continue;
 		sources = mirror_transparent_sources(NULL);
+		detached = mirror_detached_transparent();
 		InitNonVacuumableSnapshot(any, GlobalVisTestFor(NULL));
 		recent = mirror_transparent_sources(&any);
 	} while (invalidations != SharedInvalidMessageCounter);
 	list_free(tables.sources);
 	list_free(tables.former);
-	tables.sources = tables.former = NIL;
+	list_free(tables.detached);
+	tables.sources = tables.former = tables.detached = NIL;
 	caller = MemoryContextSwitchTo(CacheMemoryContext);
 	tables.sources = list_copy(sources);
 	tables.former = list_difference_oid(recent, sources);
+	tables.detached = list_copy(detached);
 	MemoryContextSwitchTo(caller);
+	list_free(detached);
 	list_free(sources);
 	list_free(recent);
 	tables.is_valid = true;
@@ -94,7 +108,7 @@ transparency_is_in_use(void)
 {
 	if (!tables.is_valid)
 		load_tables();
-	return tables.sources != NIL;
+	return tables.sources != NIL || tables.detached != NIL;
 }
 
 Mirror *
@@ -108,18 +122,85 @@ transparent_mirror(Oid source)
 	return mirror != NULL && mirror_is_transparent(mirror) ? mirror : NULL;
 }
 
-Mirror *
-transparent_mirror_containing(Oid relid)
+/* Returns the top of a table's partition tree.  A transparent table has no parent. */
+static Oid
+root_of(Oid relid)
 {
 	Oid			parent;
 
-	if (!transparency_is_in_use())
-		return NULL;
-
-	/* A transparent table has no parent. */
 	while (OidIsValid(parent = relation_partition_parent(relid)))
 		relid = parent;
-	return transparent_mirror(relid);
+	return relid;
+}
+
+Mirror *
+transparent_mirror_containing(Oid relid)
+{
+	return transparency_is_in_use() ? transparent_mirror(root_of(relid)) : NULL;
+}
+
+bool
+transparency_is_preloaded(void)
+{
+	return is_preloaded;
+}
+
+/* Returns the detached mirror that has the cold rows of a table, or InvalidOid. */
+static Oid
+detached_mirror_of(Oid relid)
+{
+	if (!transparency_is_in_use())
+		return InvalidOid;
+	foreach_oid(target, list_copy(tables.detached))
+	{
+		if (list_member_oid(table_guard_list(target), relid))
+			return target;
+	}
+	return InvalidOid;
+}
+
+bool
+transparency_is_detached(Oid relid)
+{
+	return OidIsValid(detached_mirror_of(relid));
+}
+
+void
+transparency_check_attached(Oid relid, bool admits_restore)
+{
+	Oid			target = detached_mirror_of(relid);
+
+	if (!OidIsValid(target) || (admits_restore && session_restores_dump()))
+		return;
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot use table \"%s\" while mirror \"%s\" is detached from it",
+				   get_rel_name(relid), get_rel_name(target)),
+			errdetail("The mirror may have rows that the table lacks."),
+			errhint("Call lake.attach_mirror().  To use the table with only the rows that it has, call lake.set_tiering(%s, transparent => false).",
+					quote_literal_cstr(ddl_quoted_name(target))));
+}
+
+/*
+ * Raises 55000 if a statement is planned without our hook, because it has loaded the library only
+ * now, and the mirror in the argument has cold rows.  cold/table_guard.c explains who calls this.
+ */
+Datum
+lakefdw_guard(PG_FUNCTION_ARGS)
+{
+	const Mirror *mirror;
+
+	if (is_preloaded || plan_query_is_running() || session_restores_dump() ||
+		loaded_by != GetCurrentStatementStartTimestamp())
+		PG_RETURN_BOOL(true);
+	mirror = mirror_get(PG_GETARG_OID(0));
+	if (mirror != NULL && (mirror->phase == MIRROR_DETACHED || mirror_has_cold_rows(mirror)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot read the cold rows in mirror \"%s\" because lakefdw is not preloaded",
+					   get_rel_name(mirror->target)),
+				errhint("Add lakefdw to shared_preload_libraries, and restart the server."));
+	PG_RETURN_BOOL(true);
 }
 
 void
@@ -140,9 +221,9 @@ transparency_check_snapshot(const QueryDesc *query)
 	foreach_ptr(const RangeTblEntry, rte, query->plannedstmt->rtable)
 	{
 		if (rte->rtekind != RTE_RELATION || rte->enrname != NULL ||
-			!list_member_oid(tables.former, rte->relid))
+			!list_member_oid(tables.former, root_of(rte->relid)))
 			continue;
-		if (mirror_was_transparent(rte->relid, query->snapshot))
+		if (mirror_was_transparent(root_of(rte->relid), query->snapshot))
 			ereport(ERROR,
 					errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 					errmsg("could not serialize access to table \"%s\"", get_rel_name(rte->relid)),
@@ -351,6 +432,7 @@ void
 transparency_init(void)
 {
 	is_preloaded = debug_query_string == NULL;
+	loaded_by = GetCurrentStatementStartTimestamp();
 	CacheRegisterRelcacheCallback(forget_tables, 0);
 	RegisterSubXactCallback(forget_boundary, NULL);
 }

@@ -23,6 +23,15 @@ extern Mirror *transparent_mirror(Oid source);
 /* Likewise for a table that may be a partition of a transparent one. */
 extern Mirror *transparent_mirror_containing(Oid relid);
 
+/* Has every session of this server loaded the library before its first statement? */
+extern bool transparency_is_preloaded(void);
+
+/* Is this a formerly transparent table, or one of its partitions, whose mirror is detached? */
+extern bool transparency_is_detached(Oid relid);
+
+/* Raises 55000 if so, unless admits_restore is set and this session is restoring a dump. */
+extern void transparency_check_attached(Oid relid, bool admits_restore);
+
 /*
  * Raises 40001 if a plan reads a table whose transparency has ended since its snapshot, even if it
  * also began after that.  The snapshot cannot see the cold rows that have moved back, and a

@@ -33,7 +33,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
-#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/cold_truncate.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/mirror/transparent/new_keys.h"
 #include "pg/util/compat.h"
@@ -426,19 +426,6 @@ capture_row(const TriggerData *data)
 	note_unique_keys(capture, data);
 }
 
-/* Rejects TRUNCATE of a transparent table or partition that has cold rows, which would remain. */
-static void
-check_truncate(const Mirror *mirror, Oid relid)
-{
-	if (mirror_is_transparent(mirror) && cold_partition_has_rows(mirror, relid))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot truncate table \"%s\" because it has cold rows",
-					   get_rel_name(relid)),
-				errhint("Use DELETE on %s instead, or first delete them through the mirror %s.",
-						ddl_quoted_name(mirror->source), ddl_quoted_name(mirror->target)));
-}
-
 /* Records a changed row, or a TRUNCATE, for the mirror that the calling trigger belongs to. */
 Datum
 lakefdw_mirror_change(PG_FUNCTION_ARGS)
@@ -464,7 +451,8 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 		 * still has its rows.
 		 */
 		pending_check_run(0);
-		check_truncate(mirror, RelationGetRelid(data->tg_relation));
+		if (mirror_is_transparent(mirror))
+			cold_truncate(mirror, RelationGetRelid(data->tg_relation));
 		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
 		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}

@@ -34,6 +34,7 @@
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -48,6 +49,7 @@ typedef struct Leaving
 	const Node *statement;		/* only compared, since it may have failed */
 	TimestampTz start;			/* of the client's statement */
 	List	   *tables;
+	bool		leaves_gap;		/* see cold_partition_leave() */
 } Leaving;
 
 /* In TopMemoryContext */
@@ -55,13 +57,14 @@ static List *leavings = NIL;
 
 /* Records that a statement has been prepared for the departure of these tables. */
 static void
-remember_leaving(const Node *statement, const List *tables)
+remember_leaving(const Node *statement, const List *tables, bool leaves_gap)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 	Leaving		leaving = {
 		.statement = statement,
 		.start = GetCurrentStatementStartTimestamp(),
-		.tables = list_copy(tables)
+		.tables = list_copy(tables),
+		.leaves_gap = leaves_gap
 	};
 
 	leavings = lappend_copy(leavings, leaving);
@@ -76,6 +79,17 @@ leaving_tables(const Node *statement)
 	foreach_ptr(const Leaving, leaving, leavings)
 		tables = list_concat(tables, leaving->statement == statement ? leaving->tables : NIL);
 	return tables;
+}
+
+bool
+leaving_needs_gap(const Node *statement)
+{
+	foreach_ptr(const Leaving, leaving, leavings)
+	{
+		if (leaving->statement == statement && leaving->leaves_gap)
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -115,8 +129,8 @@ source_is_replaced(const Node *statement, const Mirror *mirror)
 
 	ddl_protect_main("drop the source of", get_rel_name(mirror->target));
 	privilege_check_owner(mirror->source);
-	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
-	remember_leaving(statement, list_make1_oid(mirror->source));
+	(void) cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
+	remember_leaving(statement, list_make1_oid(mirror->source), false);
 	tiering = mirror_state_read(mirror->target, NULL).tiering;
 	tiering.boundary = boundary;
 	mirror_state_set_tiering(mirror->target, &tiering);
@@ -136,6 +150,7 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 	bool		is_concurrent = mode != AccessExclusiveLock;
 	DepartureKind kind = IsA(statement, AlterTableStmt) ? DEPARTURE_DETACH : DEPARTURE_DROP;
 	List	   *prepared = NIL;
+	bool		leaves_gap = false;
 	List	   *tables;
 
 	if (mirrors_containing(parent) == NIL)
@@ -155,14 +170,14 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"),
 					errhint("Omit CONCURRENTLY."));
-		cold_partition_leave(mirror->target, relid, kind);
+		leaves_gap |= cold_partition_leave(mirror->target, relid, kind);
 		prepared = lappend_oid(prepared, mirror->target);
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
-	remember_leaving(statement, tables);
+	remember_leaving(statement, tables, leaves_gap);
 
 	/*
 	 * During a lock wait, the partition may have moved or tiering may have
@@ -351,7 +366,7 @@ source_leaves(const Node *statement, Oid source)
 		if (has_only_hot_rows)
 			former_mirror_mark(mirror->target);
 		if (is_tiered(mirror))
-			remember_leaving(statement, list_make1_oid(source));
+			remember_leaving(statement, list_make1_oid(source), false);
 	}
 	if (!ends_now)
 		return;
@@ -470,6 +485,8 @@ before_alter(AlterTableStmt *statement)
 
 	if (clause == NULL && mode == AccessExclusiveLock)
 	{
+		/* The cold rows in a detached mirror would miss the change. */
+		transparency_check_attached(RangeVarGetRelid(statement->relation, NoLock, true), true);
 		foreach(cell, lock_order_lock_targets(RangeVarGetRelid(statement->relation, NoLock, true)))
 		{
 			if (is_tiered(lfirst(cell)))

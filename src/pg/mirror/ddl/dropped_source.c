@@ -97,7 +97,7 @@ refresh_tiered(void *arg)
 {
 	const Mirror *mirror = ((const LastRefresh *) arg)->mirror;
 
-	cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
+	(void) cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
 }
 
 /*

@@ -36,14 +36,17 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/ddl/type_users.h"
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold/table_guard.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/before_command.h"
 #include "pg/mirror/ddl/dropped_source.h"
 #include "pg/mirror/ddl/follow_tables.h"
 #include "pg/mirror/ddl/mirror_dump.h"
+#include "pg/mirror/ddl/whole_restore.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/transparent/cold_constraints.h"
@@ -218,14 +221,18 @@ objects_changed(const Command *command)
 	{
 		if (!command->at_sql_drop)
 			tiering_check_new_constraints(relid, command->before);
+		if (IsA(command->statement, CreateStmt) && OidIsValid(relid))
+			table_guard_drop_copies(relid);
 		if (!relation_exists(relid) || creates_lone_table(command->statement))
 			continue;
 
 		/* A new index changes neither the columns nor the key. */
 		if (!IsA(command->statement, IndexStmt))
 			relation_changed(relid, command);
-		if (!command->at_sql_drop)
-			cold_constraints_verify(relid, command->before);
+		if (command->at_sql_drop)
+			continue;
+		cold_constraints_verify(relid, command->before);
+		whole_restore_check(relid);
 	}
 }
 
@@ -247,6 +254,24 @@ check_tables_left(const Command *command)
 				throw_concurrent_change(relid);
 		}
 	}
+}
+
+/* Gives the cold rows of the partitions that have left a transparent table new ones. */
+static void
+fill_gaps(const Command *command)
+{
+	List	   *targets = NIL;
+
+	foreach_oid(relid, command->leaving)
+	{
+		foreach_oid(parent, relation_parents(relid, command->before))
+		{
+			foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
+				targets = list_append_unique_oid(targets, mirror->target);
+		}
+	}
+	foreach_oid(target, targets)
+		gap_partitions_fill(target, GAP_WITH_ROWS);
 }
 
 static void
@@ -296,6 +321,8 @@ after_command(const Command *command)
 	}
 	else
 		objects_changed(command);
+	if (at_command_end && leaving_needs_gap(statement))
+		fill_gaps(command);
 }
 
 /* Is the command part of pg_upgrade, or of one of this extension's own scripts? */

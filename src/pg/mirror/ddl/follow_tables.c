@@ -72,6 +72,15 @@ awaits_triggers(const Mirror *mirror)
 									   true));
 }
 
+/* Has a command added a partition to a source, or restored its trigger? */
+static bool
+needs_guards(const Mirror *mirror, Oid relid, const Command *command)
+{
+	if (IsA(command->statement, CreateTrigStmt))
+		return relid == mirror->source;
+	return IsA(command->statement, CreateStmt) || partition_clause(command->statement) != NULL;
+}
+
 /*
  * Restores the triggers of a table and its partitions (invariant 3).  Marks all rows as stale if
  * one of them can no longer be mirrored (invariant 4).
@@ -90,6 +99,8 @@ check_tables(Oid relid, const Command *command)
 	{
 		if (!awaits_triggers(mirror) && !spares_triggers)
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
+		if (mirror->is_transparent && needs_guards(mirror, relid, command))
+			mirror_set_guards(mirror, mirror->source);
 		if (mirror_find_obstacle(relid) != NULL)
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
@@ -170,6 +181,7 @@ partition_detached(const Command *command, Oid parent, Oid child)
 	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
 		mirror_drop_triggers(mirror, mirror_source_tables(child, AccessExclusiveLock));
+		mirror_set_guards(mirror, mirror->source);
 
 		/*
 		 * The writers that CONCURRENTLY has waited for may have queued whole

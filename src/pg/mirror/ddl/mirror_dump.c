@@ -41,9 +41,11 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold/table_guard.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/ddl/mirror_dump.h"
+#include "pg/mirror/ddl/whole_restore.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -80,6 +82,7 @@ enum
 	DUMP_OBSOLETE,				/* always null */
 	DUMP_STALE,					/* see stale_kinds() */
 	DUMP_ENTRIES,
+	DUMP_ROWS,					/* see whole_restore.c */
 	DUMP_COLUMNS
 };
 
@@ -199,6 +202,7 @@ dump_mirror(const DumpOutput *output, const Mirror *mirror)
 	bool		sees_rows = privilege_is_owner(mirror->source, GetUserId()) ||
 		check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED;
 	StaleRows	all = {MIRROR_ALL_ROWS};
+	int64		rows = 0;
 	DumpRow		row = {
 		.output = output,
 		.values[DUMP_MIRROR] = table_text(mirror->target),
@@ -223,6 +227,9 @@ dump_mirror(const DumpOutput *output, const Mirror *mirror)
 	if (check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED ||
 		state.changes != mirror_state_read(mirror->target, NULL).changes)
 		state.stale = lappend(state.stale, &all);
+	row.nulls[DUMP_ROWS] = check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED ||
+		!whole_restore_count(mirror, &rows);
+	row.values[DUMP_ROWS] = Int64GetDatum(rows);
 	row.values[DUMP_STALE] = CStringGetTextDatum(stale_kinds(&state));
 	emit_row(&row);
 
@@ -506,6 +513,7 @@ adopt(void *arg)
 		 * parallel restore, the catalog and the boundary may still follow.
 		 */
 		mirror_store(mirror);
+		mirror_set_guards(mirror, request->source);
 		if (!catalog_identity_has_dump())
 			mirror_warn_detached(mirror,
 								 _("A tiered mirror resumes only if this restore includes the whole database."));
@@ -649,7 +657,13 @@ restore_state(Mirror *mirror, Oid source, const DumpRow *row, const List *key)
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	state.tiering.refresh = state.refresh;
 	state.tiering.boundary = DatumGetTimestamp(row->values[DUMP_BOUNDARY]);
+	if (!row->nulls[DUMP_ROWS])
+	{
+		state.tiering.restore = RESTORE_AWAITS_ROWS;
+		state.tiering.dumped_rows = DatumGetInt64(row->values[DUMP_ROWS]);
+	}
 	mirror_state_set_tiering(mirror->target, &state.tiering);
+	whole_restore_check(source);
 }
 
 typedef struct Entries
@@ -769,7 +783,14 @@ finish_restore(void *arg)
 
 	if (mirror == NULL)
 		return;
-	if (mirror->phase == MIRROR_RESTORED)
+
+	/* pg_upgrade omits the guards. */
+	if (mirror->phase == MIRROR_TIERED)
+	{
+		LockRelationOid(mirror->source, ShareUpdateExclusiveLock);
+		mirror_set_guards(mirror, mirror->source);
+	}
+	else if (mirror->phase == MIRROR_RESTORED)
 		attach_resume(refresh_lock(mirror->target));
 	else if (mirror->phase == MIRROR_DETACHED)
 	{
@@ -787,7 +808,9 @@ mirror_finish_restore(void)
 	{
 		const Mirror *mirror = mirror_get(relid);
 
-		if (mirror == NULL || mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_TIERED)
+		if (mirror == NULL || mirror->phase == MIRROR_PLAIN ||
+			(mirror->phase == MIRROR_TIERED &&
+			 (!mirror->is_transparent || table_guard_list(relid) != NIL)))
 			continue;
 		ddl_push_snapshot();
 		try_restoring(finish_restore, &relid, get_rel_name(relid));

@@ -397,8 +397,10 @@ needs_only_source(const LakeScan *scan, const MirrorState *state)
 {
 	Oid			target = scan->replica->mirror->target;
 	bool		has_no_cold_rows = state->is_tiered && state->tiering.boundary == DT_NOBEGIN;
+	bool		needs_comparison = scan->replica->mirror->phase == MIRROR_RESTORED &&
+		state->tiering.restore != RESTORE_IS_WHOLE;
 
-	if (scan->replica->mirror->phase == MIRROR_RESTORED || is_target_scan(scan))
+	if (needs_comparison || is_target_scan(scan))
 		return false;
 	return has_no_cold_rows && state->stale != NIL &&
 		state->tiering.drops == mirror_state_read(target, NULL).tiering.drops;

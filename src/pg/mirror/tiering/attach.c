@@ -27,6 +27,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/ddl_event.h"
+#include "pg/ddl/table/ddl_definition.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/maintenance/worker_schedule.h"
@@ -39,6 +40,7 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/attach.h"
+#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/transparency.h"
@@ -218,17 +220,72 @@ attach_release_source(Mirror *mirror, const char *reason)
 	mirror_detach(mirror, reason);
 }
 
+/* Tags the current version of the Mirror arg. */
+static void
+retain_current_version(void *arg)
+{
+	Oid			target = ((const Mirror *) arg)->target;
+	const LakeSnapshot *version = history_open(target, InvalidOid)->snapshot;
+
+	if (version != NULL)
+		cold_rows_retain_version(target, version,
+								 psprintf("restore_" INT64_FORMAT, (int64) version->id));
+}
+
+void
+attach_continue(Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	bool		is_whole = state.tiering.restore == RESTORE_IS_WHOLE;
+	SavedIdentity caller;
+
+	mirror->phase = MIRROR_TIERED;
+	mirror_store(mirror);
+	state.tiering.restore = RESTORE_UNCOUNTED;
+	mirror_state_set_tiering(mirror->target, &state.tiering);
+
+	/* A dump by version 0.10.0 has no partitions for the cold rows. */
+	gap_partitions_fill(mirror->target, GAP_WITH_ROWS);
+	if (!is_whole)
+		return;
+
+	/* The next refresh replaces all rows, and only a count says it may. */
+	caller = mirror_writer_become(mirror);
+	ddl_push_snapshot();
+	cold_rows_change(mirror, retain_current_version, mirror);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+}
+
+/* Makes the lake table of a restored mirror a mere copy, whichever refresh it has. */
+static void
+accept_any_version(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+
+	state.refresh = refresh_find_version(mirror, &(MirrorState) {0}).last_refresh;
+	state.tiering.refresh = 0;
+	mirror_state_replace(mirror->target, NULL, &state);
+	mirror_state_set_tiering(mirror->target, &state.tiering);
+}
+
 void
 attach_resume(Mirror *mirror)
 {
 	const char *mismatch = _("Its source does not have the key that it was dumped with.");
+	bool		has_key;
+	bool		is_whole;
 
 	Assert(mirror->phase == MIRROR_RESTORED);
 	mirror_lock_definition(mirror);
 	(void) mirror_source_tables(mirror->source, ShareLock);
+	has_key = mirror_has_key(mirror, mirror_choose_key(mirror));
+	is_whole = mirror_state_read(mirror->target, NULL).tiering.restore == RESTORE_IS_WHOLE;
 	PushCopiedSnapshot(GetLatestSnapshot());
-	if (mirror_has_key(mirror, mirror_choose_key(mirror)))
-		mismatch = find_mismatch(mirror, DT_NOEND);
+	if (has_key && is_whole)
+		accept_any_version(mirror);
+	if (has_key)
+		mismatch = is_whole ? NULL : find_mismatch(mirror, DT_NOEND);
 	PopActiveSnapshot();
 	if (mismatch != NULL)
 	{
@@ -238,8 +295,7 @@ attach_resume(Mirror *mirror)
 
 	/* The source had no triggers while it was loaded. */
 	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
-	mirror->phase = MIRROR_TIERED;
-	mirror_store(mirror);
+	attach_continue(mirror);
 }
 
 /* ---- lake.attach_mirror() ---- */
@@ -492,6 +548,7 @@ lakefdw_attach_mirror(PG_FUNCTION_ARGS)
 	mirror_writer_claim(mirror, history_open(mirror->target, InvalidOid));
 	PopActiveSnapshot();
 	identity_restore(&caller);
+	gap_partitions_fill(mirror->target, GAP_WITH_ROWS);
 	worker_schedule_add_at_commit();
 	PG_RETURN_VOID();
 }

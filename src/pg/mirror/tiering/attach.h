@@ -17,6 +17,12 @@ extern void attach_check_restored(const Mirror *mirror, Snapshot snapshot);
  */
 extern void attach_resume(Mirror *mirror);
 
+/*
+ * Resumes the tiering of a locked, restored mirror whose lake table is known to suit it.  If the
+ * source has all rows, tags the version that the next refresh replaces.
+ */
+extern void attach_continue(Mirror *mirror);
+
 /* Calls mirror_detach(), and drops the triggers of the source, which it locks exclusively. */
 extern void attach_release_source(Mirror *mirror, const char *reason);
 

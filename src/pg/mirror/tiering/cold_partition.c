@@ -71,6 +71,17 @@ compare_spans(const ListCell *a, const ListCell *b)
 								  ((const RangePartition *) lfirst(b))->span.from);
 }
 
+TimeSpan
+cold_partition_span(const Boundary *boundary, const PartitionBoundSpec *bound)
+{
+	TimeSpan	span = {
+		range_bound(boundary, linitial(bound->lowerdatums)),
+		range_bound(boundary, linitial(bound->upperdatums))
+	};
+
+	return span;
+}
+
 List *
 cold_partition_list(Oid parent, const Boundary *boundary)
 {
@@ -86,8 +97,7 @@ cold_partition_list(Oid parent, const Boundary *boundary)
 
 		if (list_length(bound->lowerdatums) != 1)
 			continue;
-		partition.span.from = range_bound(boundary, linitial(bound->lowerdatums));
-		partition.span.to = range_bound(boundary, linitial(bound->upperdatums));
+		partition.span = cold_partition_span(boundary, bound);
 		result = lappend_copy(result, partition);
 	}
 	list_sort(result, compare_spans);
@@ -163,6 +173,8 @@ is_old_range(const Departure *self)
 	static const Interval zero;
 	const Interval *age = self->mirror->keep_local;
 
+	if (self->mirror->is_transparent && self->span.to <= self->boundary.value)
+		return true;
 	return self->span.to <=
 		boundary_cutoff(self->mirror, &self->boundary, GetCurrentTransactionStartTimestamp(),
 						age != NULL ? age : &zero);
@@ -338,7 +350,7 @@ decide_departure(Departure *self, DepartureKind kind)
 				   _("Remove the oldest partition first, or let keep_local move those rows."));
 		return true;
 	}
-	if (kind == DEPARTURE_DROP)
+	if (kind != DEPARTURE_DETACH)
 		refuse(self, reason,
 			   _("To discard its rows, TRUNCATE the partition first.  To keep them in a separate table, use DETACH PARTITION."));
 	ereport(NOTICE,
@@ -351,19 +363,58 @@ decide_departure(Departure *self, DepartureKind kind)
 	return false;
 }
 
-void
+/* Is a table one of its parent's ranges of the tiering column alone? */
+static bool
+is_plain_range(const Departure *self)
+{
+	foreach_ptr(const RangePartition, partition,
+				cold_partition_list(get_partition_parent(self->relid, true), &self->boundary))
+	{
+		if (partition->relid == self->relid)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Will cold rows of a transparent table lose their partition?  Raises 55000 unless a gap partition
+ * can replace it, because pg_dump reads only the leaves.
+ */
+static bool
+leaves_gap(const Departure *self, DepartureKind kind)
+{
+	const Mirror *mirror = self->mirror;
+
+	if (!mirror->is_transparent || self->relid == mirror->source || kind == DEPARTURE_EVICT)
+		return false;
+	if (!(is_old_range(self) && has_row(mirror, self->relid, "true")) &&
+		!cold_partition_has_rows(mirror, self->relid))
+		return false;
+	if (!is_old_range(self) || !is_plain_range(self))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot remove partition \"%s\" because it has old rows",
+					   get_rel_name(self->relid)),
+				errdetail("Only an old range of the tiering column can leave its rows in the lake."),
+				errhint("Copy the rows that you need with a query, and TRUNCATE the partition first."));
+	return true;
+}
+
+bool
 cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 {
 	const Mirror *mirror = lock_departure(target, relid);
 	Departure	self = {mirror, relid};
 	bool		becomes_cold;
+	bool		has_gap;
 
 	if (mirror == NULL)
-		return;
+		return false;
 	PushCopiedSnapshot(GetLatestSnapshot());
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
 	find_span(&self);
+	has_gap = leaves_gap(&self, kind);
 	becomes_cold = relid == mirror->source ||
 		(has_row(mirror, relid, "true") && decide_departure(&self, kind));
 	if (becomes_cold)
@@ -381,6 +432,7 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
 	PopActiveSnapshot();
+	return has_gap;
 }
 
 bool
@@ -390,12 +442,13 @@ cold_partition_has_rows(const Mirror *mirror, Oid relid)
 		.mirror = mirror, .relid = relid, .boundary = mirror_latest_boundary(mirror)
 	};
 	QueryScope	scope = {0};
-	const char *condition = "true";
+	const char *condition;
 
 	find_span(&self);
 	if (self.span.from >= self.boundary.value)
 		return false;
-	if (relid != mirror->source)
+	condition = mirror_partition_sql(&scope, relid);
+	if (condition == NULL)
 		condition = stale_partition_sql(&scope, mirror, relid);
 	return cold_rows_count(mirror, &scope, psprintf("%s LIMIT 1", condition)) > 0;
 }

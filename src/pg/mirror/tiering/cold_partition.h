@@ -14,9 +14,13 @@ typedef struct RangePartition
 
 typedef enum DepartureKind
 {
+	DEPARTURE_EVICT,			/* the worker drops or empties it */
 	DEPARTURE_DROP,
 	DEPARTURE_DETACH
 } DepartureKind;
+
+/* Returns the span of an analyzed range of the tiering column alone. */
+extern TimeSpan cold_partition_span(const Boundary *boundary, const PartitionBoundSpec *bound);
 
 /*
  * Returns the RangePartitions directly below a locked table in ascending order, or NIL unless
@@ -32,8 +36,11 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  * The rows of the source or of an old range become cold, with a refresh if the lake lacks any.
  * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror on DETACH,
  * and raise 55000 on DROP.
+ *
+ * Returns true if a transparent table needs a gap partition afterwards.  Raises 55000 if none could
+ * take the partition's cold rows.
  */
-extern void cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
+extern bool cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 
 /* Might cold rows belong to the source, or to one of its partitions?  May need the lake. */
 extern bool cold_partition_has_rows(const Mirror *mirror, Oid relid);

@@ -72,9 +72,6 @@
 #define MIN_PAUSE			(10 * USECS_PER_SEC)
 #define MAX_PAUSE			USECS_PER_HOUR
 
-/* How long the rows that keep_lake has deleted can be recovered */
-#define RECOVERY_MS			(7 * USECS_PER_DAY / 1000)
-
 /* The state of one eviction_step() */
 typedef struct Eviction
 {
@@ -391,7 +388,7 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	(void) mirror_source_tables(partition->relid, AccessExclusiveLock);
 	if (!is_still_read(self, partition))
 	{
-		cold_partition_leave(self->mirror->target, partition->relid, DEPARTURE_DROP);
+		(void) cold_partition_leave(self->mirror->target, partition->relid, DEPARTURE_EVICT);
 		if (self->mirror->is_transparent)
 			partition_empty(partition->relid);
 		else
@@ -544,24 +541,11 @@ delete_expired_rows(void *arg)
 	const LakeSnapshot *before = relation->snapshot;
 	Query	   *query = internal_delete(&self->scope, target,
 										boundary_sql(&self->boundary, "<", self->expiry));
-	HistoryChange tag = {
-		.kind = HISTORY_SET_REF, .is_tag = true, .seen_id = -1, .max_snapshot_age_ms = -1,
-		.min_snapshots_to_keep = -1
-	};
 
-	if (before == NULL || internal_run(query, NULL, NULL) == 0)
-		return;
-	tag.ref = psprintf("keep_lake_" INT64_FORMAT "_%s",
-					   (int64) before->id, boundary_text(&self->boundary, self->expiry));
-	tag.snapshot_id = before->id;
-	/* Add the age of the snapshot, from which that of a tag is counted. */
-	tag.max_ref_age_ms = RECOVERY_MS + Max(lake_now_ms() - Max(before->timestamp_ms, 0), 0);
-	ddl_push_snapshot();
-	relation = history_open(target, InvalidOid);
-	if (table_find_ref(lake_current_arena(), relation->table, tag.ref) != NULL)
-		tag.seen_id = before->id;
-	(void) history_change_add(relation, &tag, NULL);
-	PopActiveSnapshot();
+	if (before != NULL && internal_run(query, NULL, NULL) > 0)
+		cold_rows_retain_version(target, before,
+								 psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id,
+										  boundary_text(&self->boundary, self->expiry)));
 }
 
 /*

@@ -11,25 +11,21 @@
 
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/pg_partitioned_table.h"
-#include "commands/defrem.h"
 #include "commands/tablecmds.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
-#include "utils/builtins.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
-#include "utils/syscache.h"
 
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/recall.h"
 #include "pg/util/compat.h"
-#include "pg/util/ddl_command.h"
-#include "pg/util/runtime_pg.h"
 
 typedef struct Recall
 {
@@ -37,52 +33,6 @@ typedef struct Recall
 	Boundary	boundary;
 	uint64		rows;
 } Recall;
-
-/* Creates a partition for a span that has none, if there are cold rows in it. */
-static void
-fill_gap(const Recall *self, Oid parent, TimeSpan gap)
-{
-	const Boundary *boundary = &self->boundary;
-	Oid			schema = get_rel_namespace(parent);
-	const char *in_gap = psprintf("%s AND %s LIMIT 1", boundary_sql(boundary, ">=", gap.from),
-								  boundary_sql(boundary, "<", gap.to));
-	const char *name;
-
-	if (gap.from >= gap.to || cold_rows_count(self->mirror, &(QueryScope) {0}, in_gap) == 0)
-		return;
-	name = ChooseRelationName(get_rel_name(parent), NULL, "cold", schema, false);
-	ddl_run(psprintf("CREATE TABLE %s PARTITION OF %s FOR VALUES FROM (%s) TO (%s) USING heap",
-					 quote_qualified_identifier(ddl_schema_name(schema), name),
-					 ddl_quoted_name(parent),
-					 gap.from == DT_NOBEGIN ?
-					 "MINVALUE" : quote_literal_cstr(boundary_text(boundary, gap.from)),
-					 quote_literal_cstr(boundary_text(boundary, gap.to))));
-}
-
-/*
- * Creates partitions for the cold rows that fall between a table's remaining ranges.  Does nothing
- * unless it is partitioned by ranges of the tiering column alone, and has no default partition.
- */
-static void
-create_partitions(const Recall *self, Oid parent)
-{
-	Timestamp	from = DT_NOBEGIN;
-	Form_pg_partitioned_table key;
-
-	if (!strings_equal(mirror_partition_column(parent), self->boundary.column))
-		return;
-	key = (Form_pg_partitioned_table) GETSTRUCT(SearchSysCacheCopy1(PARTRELID,
-																	ObjectIdGetDatum(parent)));
-	if (key->partstrat != PARTITION_STRATEGY_RANGE || key->partnatts != 1 ||
-		OidIsValid(key->partdefid))
-		return;
-	foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &self->boundary))
-	{
-		fill_gap(self, parent, (TimeSpan) {from, Min(partition->span.from, self->boundary.value)});
-		from = partition->span.to;
-	}
-	fill_gap(self, parent, (TimeSpan) {from, self->boundary.value});
-}
 
 /* Error context callback: names the mirror, and adds a hint to the violation of a constraint. */
 static void
@@ -118,8 +68,7 @@ insert_rows(void *arg)
 			columns = lappend(columns, name);
 	}
 	error_context_stack = &context;
-	foreach_oid(relid, mirror_source_tables(mirror->source, NoLock))
-		create_partitions(self, relid);
+	gap_partitions_create(mirror, GAP_ORDINARY);
 	triggers = mirror_suspend_triggers(mirror, mirror_source_tables(mirror->source, NoLock));
 	self->rows = internal_run(internal_insert(&scope, mirror->source,
 											  mirror_rows_sql(&scope, mirror->target, columns)),
@@ -175,7 +124,8 @@ recall_cold_rows(const Mirror *mirror)
 	(void) identity_forbid_user_code(false);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
-	if (self.boundary.value != DT_NOBEGIN || mirror_is_being_restored(mirror))
+	if (self.boundary.value != DT_NOBEGIN ||
+		(mirror_is_being_restored(mirror) && state.tiering.restore != RESTORE_IS_WHOLE))
 		cold_rows_read(mirror, insert_rows, &self);
 	PopActiveSnapshot();
 	identity_restore(&caller);

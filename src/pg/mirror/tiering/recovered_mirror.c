@@ -69,9 +69,7 @@ recovered_mirror_resume(Oid relid)
 	if (mirror->phase == MIRROR_RESTORED)
 	{
 		mirror_lock_definition(mirror);
-		mirror->phase = MIRROR_TIERED;
-		mirror_store(mirror);
-		CommandCounterIncrement();
+		attach_continue(mirror);
 	}
 	UpdateActiveSnapshotCommandId();
 	is_ambiguous = may_repeat_rows(mirror);

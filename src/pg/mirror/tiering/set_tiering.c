@@ -22,6 +22,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
+#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/recall.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/mirror/tiering/subscription.h"
@@ -405,6 +406,8 @@ store_policy(FunctionCallInfo fcinfo)
 
 	/* Only now is the source locked against getting a parent. */
 	transparency_check_parents(mirror->source);
+	if (!was_transparent && mirror->phase == MIRROR_TIERED)
+		gap_partitions_fill(mirror->target, GAP_WITH_ROWS);
 	if (mirror->is_transparent && !was_transparent)
 		ereport(NOTICE,
 				errmsg("statements that might need cold rows of table \"%s\" will fail while the lake is unreachable",

@@ -8,29 +8,24 @@
  */
 #include "postgres.h"
 
-#include "access/table.h"
 #include "catalog/pg_language.h"
 #include "catalog/pg_proc.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
-#include "replication/walsender.h"
-#include "storage/lmgr.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/transparency.h"
-#include "pg/mirror/transparent/cold_constraints.h"
+#include "pg/mirror/transparent/dump_access.h"
+#include "pg/mirror/transparent/early_validation.h"
 #include "pg/mirror/transparent/expand_tables.h"
 #include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/upsert_recall.h"
 #include "pg/mirror/transparent/write_check.h"
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
-#include "pg/util/internal_query.h"
 #include "pg/util/system_scan.h"
 
 typedef struct ExpandWalk
@@ -125,6 +120,8 @@ expand_query(ExpandWalk *walk, Query *query)
 	{
 		if (OidIsValid(sql_function_of(rte)))
 			expand_function(walk, query, rte);
+		if (rte->rtekind == RTE_RELATION && rte->enrname == NULL)
+			transparency_check_attached(rte->relid, query->commandType == CMD_INSERT);
 		own_tables += tier_union_mirror(rte) != NULL;
 	}
 	walk->outer = list_delete_last(walk->outer);
@@ -149,107 +146,15 @@ expand_node(Node *node, void *arg)
 	return false;
 }
 
-static bool
-starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
-/* Is this the query by which the server validates a foreign key, or the DETACH of its target? */
-static bool
-validates_reference(const char *text)
-{
-	return starts_with(text, "SELECT fk.\"") && strstr(text, " pk ON ( pk.\"") != NULL;
-}
-
-/* Is this a query by which the server checks a reference, or carries out its action? */
-static bool
-enforces_reference(const char *text)
-{
-	return InNoForceRLSOperation() && strstr(text, " OPERATOR(") != NULL &&
-		(starts_with(text, "SELECT 1 FROM ") || starts_with(text, "UPDATE ") ||
-		 starts_with(text, "DELETE FROM "));
-}
-
-/*
- * Decides whether a transparent table's entry in one of the server's own queries covers the cold
- * rows.  Only their text tells those queries apart, and imitating it gains no access.
- *
- * Foreign keys cover all rows, although their queries say ONLY.  The exception is the referencing
- * table of a new key, whose mirror may not have its columns yet; cold_constraints.c repeats
- * that query.  The first copy for a subscription has only the hot rows, as COPY of the table does.
- */
-static void
-adjust_server_entry(RangeTblEntry *rte, const char *text)
-{
-	bool		is_validation = validates_reference(text);
-	bool		is_early = is_validation && strcmp(rte->eref->aliasname, "fk") == 0 &&
-		strstr(text, " fk LEFT OUTER JOIN ") != NULL && !cold_constraints_are_being_verified();
-
-	if (is_early || (am_walsender && starts_with(text, "COPY (SELECT ")))
-		rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
-	else if (is_validation || enforces_reference(text))
-		rte->inh = true;
-}
-
-/* Is ALTER TABLE changing the columns of a source, which its mirror has yet to follow? */
-static bool
-is_being_altered(const Mirror *mirror)
-{
-	Relation	source = table_open(mirror->source, NoLock);
-	bool		differs = false;
-
-	foreach_node(String, name, mirror_columns(mirror->source))
-	{
-		Oid			type = get_atttype(mirror->source, get_attnum(mirror->source, name->sval));
-
-		differs |= getBaseType(type) !=
-			get_atttype(mirror->target, get_attnum(mirror->target, name->sval));
-	}
-	differs &= CheckRelationLockedByMe(source, AccessExclusiveLock, false);
-	table_close(source, NoLock);
-	return differs;
-}
-
-/*
- * Does a query validate a foreign key to cold rows that cannot be read yet?
- *
- * After ALTER TABLE, cold_constraints.c repeats the query.  A dump has yet to grant the use of the
- * server.  Like its other constraints, the key is trusted then.
- */
-static bool
-validates_too_early(const RangeTblEntry *rte, const Mirror *mirror, const char *text)
-{
-	if (!validates_reference(text) || strcmp(rte->eref->aliasname, "pk") != 0 ||
-		cold_constraints_are_being_verified())
-		return false;
-	if (mirror->phase == MIRROR_RESTORED)
-		return session_restores_dump();
-	return mirror->phase == MIRROR_TIERED && is_being_altered(mirror);
-}
-
 Expansion
-expand_transparent_tables(Query *statement, const char *text)
+expand_transparent_tables(Query *statement)
 {
 	ExpandWalk	walk = {0};
 
 	if (!transparency_is_in_use())
 		return (Expansion) {.is_skipped = true};
-	foreach_node(RangeTblEntry, rte, statement->rtable)
-	{
-		bool		is_table = text != NULL && rte->rtekind == RTE_RELATION && rte->enrname == NULL;
-		const Mirror *mirror = is_table ? transparent_mirror(rte->relid) : NULL;
-
-		if (mirror != NULL && validates_too_early(rte, mirror, text))
-		{
-			/* Without cold rows, the heap has all that the query needs. */
-			rte->enrname = pstrdup(INTERNAL_ENTRY_NAME);
-			if (mirror_has_cold_rows(mirror))
-				statement->jointree->quals = makeBoolConst(false, false);
-		}
-		else if (mirror != NULL)
-			adjust_server_entry(rte, text);
-	}
+	early_validation_skip(statement);
+	walk.result.is_plain_dump = dump_access_admits_query(statement);
 	expand_node((Node *) statement, &walk);
 	return walk.result;
 }
@@ -263,21 +168,23 @@ expansion_forbids_inlining(Oid function)
 	return list_member_oid(declined_functions, function);
 }
 
-/* Calls the planner, and keeps it from inlining the listed functions (OIDs). */
+/* Calls the planner, with the state that an expansion needs. */
 static PlannedStmt *
-plan_without_inlining(List *functions, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
+plan_expanded(const Expansion *expansion, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
 	List	   *outer = declined_functions;
+	int			restrictions = dump_access_begin(expansion->is_plain_dump);
 	PlannedStmt *volatile plan;
 
 	PG_TRY();
 	{
-		declined_functions = functions;
+		declined_functions = expansion->declined;
 		plan = planner(COMPAT_PLANNER_ARGUMENTS);
 	}
 	PG_FINALLY();
 	{
 		declined_functions = outer;
+		dump_access_end(restrictions);
 	}
 	PG_END_TRY();
 	return plan;
@@ -286,8 +193,9 @@ plan_without_inlining(List *functions, planner_hook_type planner, COMPAT_PLANNER
 PlannedStmt *
 expansion_plan(const Expansion *expansion, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
-	PlannedStmt *plan = expansion->declined == NIL ? planner(COMPAT_PLANNER_ARGUMENTS) :
-		plan_without_inlining(expansion->declined, planner, COMPAT_PLANNER_ARGUMENTS);
+	bool		needs_state = expansion->declined != NIL || expansion->is_plain_dump;
+	PlannedStmt *plan = needs_state ? plan_expanded(expansion, planner, COMPAT_PLANNER_ARGUMENTS) :
+		planner(COMPAT_PLANNER_ARGUMENTS);
 
 	/*
 	 * Do not keep the plan if the planner has waited for a table to become

@@ -12,15 +12,16 @@ typedef struct Expansion
 {
 	bool		is_skipped;		/* did the database have no transparent table? */
 	bool		has_checks;		/* see write_check.h */
+	bool		is_plain_dump;	/* see dump_access.h */
 	List	   *declined;		/* OIDs of functions that were not inlined */
 	PlannerGlobal *inlined;		/* what functions depend on; may be NULL */
 } Expansion;
 
 /*
  * Makes a statement read the cold rows of its transparent tables, and check its changes of them.
- * text is the statement's, and may be NULL.  Locks the mirrors.
+ * Locks the mirrors.  Raises 55000 for a table whose mirror is detached.
  */
-extern Expansion expand_transparent_tables(Query *statement, const char *text);
+extern Expansion expand_transparent_tables(Query *statement);
 
 /* Plans the expanded statement, and makes the plan depend on the functions that were inlined. */
 extern PlannedStmt *expansion_plan(const Expansion *expansion, planner_hook_type planner,

@@ -16,6 +16,7 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "rewrite/rewriteManip.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -153,7 +154,8 @@ key_boundary_expression(const Mirror *mirror, const Query *query, Index rtindex)
 												 ObjectIdGetDatum(mirror->source), false, true),
 									   makeNullConst(type, -1, InvalidOid));
 
-	foreach_ptr(const ColdKey, key, cold_keys_of(mirror->source, mirror->source))
+	foreach_ptr(const ColdKey, key,
+				cold_keys_of(mirror->source, rt_fetch(rtindex, query->rtable)->relid))
 	{
 		List	   *values = given_values(key, quals, rtindex);
 

@@ -19,12 +19,15 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteManip.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 #include "utils/rel.h"
 
 #include "pg/mirror/transparency.h"
@@ -37,6 +40,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/user_code.h"
 
 /* The enrname, otherwise unused, of the entry for the UNION ALL */
 #define UNION_ENTRY_NAME "both tiers"
@@ -48,7 +52,7 @@ typedef struct TierUnion
 {
 	const Mirror *mirror;
 	bool		has_any_ctid;	/* will any ctid do that no hot row has? */
-	Relation	source;
+	Relation	source;			/* or the partition that the query names */
 	Expr	   *boundary;		/* see key_boundary_expression() */
 	List	   *columns;		/* the Vars that the query uses, with varno 1 */
 } TierUnion;
@@ -279,7 +283,7 @@ mirror_value(const TierUnion *self, const Var *var)
 		return mirror_row(self, var);
 	if (var->varattno < 0)
 		return mirror_system_column(self, var);
-	name = get_attname(mirror->source, var->varattno, false);
+	name = get_attname(RelationGetRelid(self->source), var->varattno, false);
 	column = column_var(mirror->target, name);
 
 	/*
@@ -314,6 +318,31 @@ for_mirror(TierUnion *self, Node *node)
 /* ---- the subquery ---- */
 
 /*
+ * Returns the policies of the table that the query names, preceded by its bounds if it is a
+ * partition.  As a policy, those keep the query's functions from seeing another partition's rows.
+ */
+static List *
+with_bounds(const TierUnion *self, List *policies)
+{
+	List	   *bounds = RelationGetPartitionQual(self->source);
+
+	if (bounds == NIL)
+		return policies;
+
+	/* A dump by a superuser must not run the owner's functions. */
+	if (user_code_in_expression((Node *) bounds) &&
+		!has_privs_of_role(self->source->rd_rel->relowner, GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot find the cold rows of partition \"%s\"",
+					   RelationGetRelationName(self->source)),
+				errdetail("Its partition key has a user-defined function."),
+				errhint("Use table \"%s\" instead, or run the command as the partition's owner.",
+						get_rel_name(self->mirror->source)));
+	return lcons(make_ands_explicit(bounds), list_copy(policies));
+}
+
+/*
  * Returns a query for self->columns, followed by "more", in the mirror under the source's policies.
  * marker is one of those in replica.h.
  */
@@ -325,7 +354,7 @@ select_from_mirror(TierUnion *self, const char *marker, List *policies, List *mo
 
 	foreach_node(Var, var, self->columns)
 		values = lappend(values, mirror_value(self, var));
-	rte->securityQuals = (List *) for_mirror(self, (Node *) policies);
+	rte->securityQuals = (List *) for_mirror(self, (Node *) with_bounds(self, policies));
 	return select_as_owner(rte, list_concat(values, more), qual);
 }
 
@@ -350,7 +379,7 @@ source_arm(const TierUnion *self, const Query *query, RangeTblEntry *rte, List *
 	BooleanTest *is_recent = makeNode(BooleanTest);
 	Query	   *arm;
 
-	is_recent->arg = is_old(self, self->mirror->source);
+	is_recent->arg = is_old(self, RelationGetRelid(self->source));
 	is_recent->booltesttype = IS_NOT_TRUE;
 	is_recent->location = -1;
 	rte->securityQuals = policies;
@@ -410,7 +439,7 @@ name_columns(const TierUnion *self, Query *query)
 
 		lfirst_node(TargetEntry, entry)->resname =
 			attnum == InvalidAttrNumber ? pstrdup("*") :
-			get_attname(self->mirror->source, attnum, false);
+			get_attname(RelationGetRelid(self->source), attnum, false);
 	}
 	return query;
 }
@@ -510,9 +539,11 @@ tier_union_is_entry(const RangeTblEntry *rte)
 Mirror *
 tier_union_mirror(const RangeTblEntry *rte)
 {
-	if (rte->rtekind != RTE_RELATION || !rte->inh || rte->enrname != NULL)
+	bool		has_no_rows = rte->relkind == RELKIND_PARTITIONED_TABLE && !rte->inh;
+
+	if (rte->rtekind != RTE_RELATION || rte->enrname != NULL || has_no_rows)
 		return NULL;
-	return transparent_mirror(rte->relid);
+	return transparent_mirror_containing(rte->relid);
 }
 
 /* Raises an error if a query may not read a transparent table through this entry. */
@@ -536,8 +567,8 @@ check_entry(const Query *query, RangeTblEntry *rte)
 void
 tier_union_replace(Query *query, Index rtindex, const Mirror *mirror, TierRows rows)
 {
-	TierUnion	self = {.mirror = mirror, .source = table_open(mirror->source, NoLock)};
 	RangeTblEntry *rte = rt_fetch(rtindex, query->rtable);
+	TierUnion	self = {.mirror = mirror, .source = table_open(rte->relid, NoLock)};
 	List	   *policies = copyObject(rte->securityQuals);
 
 	check_entry(query, rte);

@@ -17,7 +17,10 @@ typedef enum TierRows
 								 * apart from the queued ones */
 } TierRows;
 
-/* Returns the mirror of the table that an entry names without ONLY, if that is transparent. */
+/*
+ * Returns the mirror of the table that an entry names, if that is transparent or a partition of a
+ * transparent table.  Returns NULL for lakefdw's own entries, and for ONLY of a partitioned table.
+ */
 extern Mirror *tier_union_mirror(const RangeTblEntry *rte);
 
 /*

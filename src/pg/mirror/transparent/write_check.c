@@ -25,6 +25,7 @@
 #include "parser/parse_relation.h"
 #include "parser/parsetree.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 
 #include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/row_count.h"
@@ -371,6 +372,19 @@ expose_row(Query *level, const WrittenTable *table)
 	return NULL;
 }
 
+/* Converts a row of the written table, which may be a partition, to the type of the source. */
+static Node *
+source_row(const Check *check, Var *row)
+{
+	ConvertRowtypeExpr *converted = makeNode(ConvertRowtypeExpr);
+
+	converted->arg = (Expr *) row;
+	converted->resulttype = get_rel_type_id(check->table.mirror->source);
+	converted->convertformat = COERCE_IMPLICIT_CAST;
+	converted->location = -1;
+	return row->vartype == converted->resulttype ? (Node *) row : (Node *) converted;
+}
+
 /* Returns the target list of a check; see run_checks.h.  All but its first column are junk. */
 static List *
 check_columns(const Check *check, Var *row, Node *wanted)
@@ -379,7 +393,7 @@ check_columns(const Check *check, Var *row, Node *wanted)
 		[CHECK_SOURCE] = (Node *) makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 											ObjectIdGetDatum(check->table.mirror->source), false,
 											true),
-		[CHECK_ROW] = (Node *) row,
+		[CHECK_ROW] = source_row(check, row),
 		[CHECK_WANTED] = wanted,
 		[CHECK_WAIT_POLICY] = (Node *) makeConst(INT4OID, -1, InvalidOid, sizeof(int32),
 												 Int32GetDatum(check->wait_policy), false, true)

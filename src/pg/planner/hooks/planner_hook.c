@@ -187,6 +187,12 @@ plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 	return plan;
 }
 
+bool
+plan_query_is_running(void)
+{
+	return is_planning;
+}
+
 /* Has a locked table a validated CHECK constraint?  The planner ignores the others. */
 static bool
 has_validated_check(Oid relid)

@@ -11,6 +11,9 @@
 /* Converts the calls in a query, and then passes the other arguments to planner. */
 extern PlannedStmt *plan_query(planner_hook_type planner, COMPAT_PLANNER_PARAMETERS);
 
+/* Is the caller part of a planner run that plan_query() has started? */
+extern bool plan_query_is_running(void);
+
 /*
  * Turns off constraint exclusion if rel is read in another version than the current one, or if
  * other engines could violate its CHECK constraints.  If it is a lake table, also sets

@@ -1,0 +1,109 @@
+/*
+ * Removing the cold rows of a transparent table for TRUNCATE.
+ *
+ * The command names the heap, but the lake has the only copy of those rows, and a role needs no
+ * privilege on the mirror to remove them.  So a tag retains them for a week.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/mirror/cold_rows.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/cold_truncate.h"
+#include "pg/mirror/tiering/gap_partition.h"
+#include "pg/mirror/transparency.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/ddl_command.h"
+
+typedef struct Truncation
+{
+	const Mirror *mirror;
+	QueryScope	scope;
+	const char *condition;
+} Truncation;
+
+void
+cold_truncate_prepare(const TruncateStmt *statement)
+{
+	foreach_node(RangeVar, name, statement->relations)
+	{
+		Oid			relid = RangeVarGetRelid(name, NoLock, true);
+		const Mirror *mirror = transparent_mirror_containing(relid);
+
+		transparency_check_attached(relid, true);
+		if (mirror != NULL && mirror->phase == MIRROR_TIERED && mirror_has_cold_rows(mirror) &&
+			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK)
+			(void) mirror_writer_lock(mirror->target);
+	}
+}
+
+/* Deletes the lake's rows for the Truncation arg. */
+static void
+delete_rows(void *arg)
+{
+	Truncation *self = arg;
+	Oid			target = self->mirror->target;
+
+	/* This version still has the rows of the command's other leaves too. */
+	const LakeSnapshot *before = lake_relation_open_latest(target)->snapshot;
+
+	if (internal_run(internal_delete(&self->scope, target, self->condition), NULL, NULL) > 0 &&
+		before != NULL)
+		cold_rows_retain_version(target, before,
+								 psprintf("truncate_" INT64_FORMAT, (int64) before->id));
+}
+
+[[noreturn]] static void
+refuse(const Mirror *mirror, Oid relid, const char *detail)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot truncate table \"%s\" because it has cold rows", get_rel_name(relid)),
+			errdetail_internal("%s", detail),
+			errhint("Use DELETE on %s instead, or first delete them through the mirror %s.",
+					ddl_quoted_name(mirror->source), ddl_quoted_name(mirror->target)));
+}
+
+void
+cold_truncate(const Mirror *mirror, Oid relid)
+{
+	Truncation	self = {mirror};
+	const char *in_leaf;
+	Boundary	boundary;
+	TieringState tiering;
+	SavedIdentity caller;
+
+	/* A parallel restore truncates each table before it loads it. */
+	if ((mirror_is_being_restored(mirror) && session_restores_dump()) ||
+		!cold_partition_has_rows(mirror, relid))
+		return;
+	if (gap_partition_is_marked(relid))
+		refuse(mirror, relid, _("They belong to partitions that were removed from the table."));
+	in_leaf = mirror_partition_sql(&self.scope, relid);
+	if (in_leaf == NULL)
+		refuse(mirror, relid, _("Its partition key has a user-defined function."));
+	(void) mirror_writer_lock(mirror->target);
+	boundary = mirror_latest_boundary(mirror);
+	self.condition = psprintf("%s AND %s", boundary_sql(&boundary, "<", boundary.value), in_leaf);
+
+	caller = mirror_writer_become(mirror);
+	CommandCounterIncrement();
+	PushCopiedSnapshot(GetLatestSnapshot());
+	cold_rows_change(mirror, delete_rows, &self);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+
+	/* An older snapshot would see the cold rows without the hot ones. */
+	tiering = mirror_state_read(mirror->target, NULL).tiering;
+	tiering.drops++;
+	mirror_state_set_tiering(mirror->target, &tiering);
+}
