@@ -42,11 +42,12 @@ $$;
 -- One table in many layouts
 SELECT ways(contents, 'id int, item text, price numeric(8,2), sold date'), count(*) FROM unnest(ARRAY[
   E'id,item,price,sold\n1200,rug,1219.50,2024-03-04\n3,lamp,-7.75,2024-12-25\n',
-  E'id;item;price;sold\r\n1.200;rug;1.219,50;04.03.2024\r\n3;lamp;-7,75;25.12.2024\r\n;;;\r\n;;;\r\n',
+  E'Sales;;;\r\nid;item;price;sold\r\n1.200;rug;1.219,50;04.03.2024\r\n3;lamp;-7,75;25.12.2024\r\n;;;\r\n;;;\r\n',
   E'id\titem\tprice\tsold\n1 200\trug\t1\u00A0219,50\t4 Mar 2024\n   \n3\tlamp\t\u22127,75\t25-Dec-24\n\n',
-  E'ID,Item,PRICE,Sold\n"1,200",rug,"1,219.50",3/4/2024\n,,,\n3,lamp,(7.75),12/25/2024\n',
+  E',,,\nID,Item,PRICE,Sold\n"1,200",rug,"1,219.50",3/4/2024\n3,lamp,(7.75),12/25/2024\n',
   E'id, item, price, sold\n1200, rug, 1219.50, 2024/3/4\n3, lamp,   -7.75 , 2024.12.25\n',
   E'Sales,,,\nRegion:,North,,\n,,,\nid ,item ,price ,sold \n1200,rug,1219.50,"March 4th, 2024"\n3,lamp,-7.75,Dec 25 2024',
+  E'id\u00A0,item,price,sold\n\u00A01200,rug,1219.50\u202F,2024-03-04\u00A0\n3,lamp,-7.75,2024-12-25\n',
   E'sep=|\nid|item|price|sold\n1''200|rug|1''219.50|2024-3-4\n3|lamp|7.75-|2024-12-25\n']) contents GROUP BY 1;
 SELECT ways(E'at\n12/25/2024 9:05 PM\n3/4/2024 12:00:01 AM\n', 'at timestamp');
 SELECT ways('{"d": "04.03.2024", "n": 1.500} {"d": "25.12.2024"}', 'd date, n numeric(5,3)', name => 'a.json');
@@ -91,11 +92,13 @@ SELECT ways(contents, columns), ways(contents, columns, $$, decimal_separator '$
   (E'tags;n\n1,5;1.200\n2,17;3.125\n', 'tags text, n numeric', '.'),
   (E'tags\tn\n1,5\t1.200\n', 'tags text, n numeric', '.'),
   (E'tags,n\n"1,5",1.200\n', 'tags text, n numeric', '.'),
+  (E'tags,n\n"1,25",1.200\n', 'tags text, n numeric', '.'),
   (E'section;n\n1.5;1,200\n', 'section text, n numeric', ',')) v (contents, columns, mark);
 SELECT peek('a.csv', contents, 'n numeric') FROM unnest(ARRAY[E'tags;n\n1,5;1.200\n', E'tags\tn\n1,5\t1.200\n',
   E'tags;n\n' || repeat(E'1,5;\n', 1100) || E'1,5;1.200\n', E'price;n\n19,50;1.200\n']) contents;
 SELECT peek('a.csv', E'x;n\n' || x || E';1.200\n') FROM unnest(ARRAY['19,50', '-1,5', '1,05', '1.000,5', E'1.000;1\n1,5']) x;
 SELECT peek('a.csv', E'x;n\n1,5;3\n');
+SELECT peek('a.csv', E'tags;n\n' || repeat(E'1,5;3\n', 33000) || E'1,5;1.200\n');
 
 -- Lines that are not data are refused with their cause.
 CREATE FUNCTION hint(contents text, columns text = '', name text = 'a.csv') RETURNS text LANGUAGE plpgsql AS $$
@@ -121,10 +124,11 @@ SELECT ways(code || E',a\n3,b\n', 'id text, s text'), ways(code || E',a\n3,b\n',
 FROM unnest(ARRAY['A7', '12b']) code;
 SELECT peek('a.csv', header || E'\n3,b,4\n') FROM unnest(ARRAY['Q1,s,Q2', 'id,s,Q2']) header;
 
--- One code above numbers is a name, unless the line has a sign of data.
-SELECT first, peek('a.csv', first || E'\nx,3\ny,4\n') FROM unnest(ARRAY['name,Q1', 'id,x1', 'date,pm25',
-  'country,y2020', 'country,2020Q1', 'y,Q1', 'z,<5', '007,Q1']) first;
-SELECT peek('a.csv', contents) FROM unnest(ARRAY[E'x1,label\n3,a\n', E'CO2,site\n0.5,a\n']) contents;
+-- Codes above numbers could be values, unless they form a series or stand beside a name.
+SELECT first, peek('a.csv', first || E'\nx,3,5\n') FROM unnest(ARRAY['Alice,A7,B2', 'Alice,A7,A7', 'Alice,12b,<5',
+  'name,Q1,Q2', 'name,x9,x10', 'name,2020Q4,2021Q1', 'name,pm25,count']) first;
+SELECT peek('a.csv', E'Alice,A7\nBob,3\n', '', option) FROM unnest(ARRAY['', $$header 'false'$$, $$header 'true'$$]) option;
+SELECT hint(E'Alice,A7\nBob,3\n');
 
 -- A count of unknown units is neither an interval nor a date.  The hint declares it as numeric.
 SELECT value, type, ways(format(E'k;d\n1;%s\n', value), 'k int, d ' || type, $$, header 'true'$$),
@@ -144,6 +148,14 @@ SELECT peek('a.csv', E'd\n{04/03/2024}\n', 'd date[]', $$header 'true'$$ || o) F
 -- Codes stay text.
 SELECT peek('a.csv', E'n,section,host,version\n1,1.1,192.168.100.200,1.2.10\n2,1.10,192.168.100.201,1.2.11\n');
 
+-- Versions and lists keep their digits.  Other fractions are still floating-point numbers.
+SELECT peek('a.csv', E'k;v\na;' || first || E'\nb;' || second),
+  outcome(format('CREATE TABLE t () USING iceberg WITH (load_from = %L)', here('a.csv')))
+FROM (VALUES ('3.9', '3.10'), ('3.10', '3.11'), ('1,5', '2,10'), ('2', '2.0'), ('2.0', '2.25'), ('1.5e3', '2.50'))
+  v (first, second);
+SELECT peek('a.json', '{"v": 3.9} {"v": 3.10}');
+SELECT ways(E'n,b\n1, true \n2,false\n', 'n int, b bool');
+
 -- Directories have fractions and timestamps too, unless that would merge two of them.
 CALL put('dirs/f=9.5/at=2024-03-04 10%3A00%3A00/v=1.1/a.csv', E'n\n1\n');
 CALL put('dirs/f=10.25/at=2024-03-04T11%3A30%3A00/v=1.10/a.csv', E'n\n2\n');
@@ -156,6 +168,8 @@ SELECT attempt('SELECT f FROM dirs');
 -- Names and encodings
 SELECT ways(E'n, GRÖSSE ,Größe\n1,2,3\n', '"n" int, "grösse" int, "GRÖßE" int');
 SELECT peek('a.json', '{"ÉTÉ ": 1}', '"été" int');
+SELECT ways(contents, '"café au lait" int', name => name), peek(name)
+FROM (VALUES (E'cafe\u0301\u00A0au lait\u00A0\n1\n', 'a.csv'), (E'{"Cafe\u0301\u00A0au lait": 1}', 'a.json')) v (contents, name);
 SELECT ways(E'n\ts\r\n1\té\r\n', 'n int, s text', option, filter => 'iconv -f UTF-8 -t ' || encoding)
 FROM (VALUES ($$, encoding 'UTF16'$$, 'UTF-16'), ($$, encoding 'utf-16be'$$, 'UTF-16BE')) v (option, encoding);
 SELECT ways(E'n\n1\n', 'n int', $$, encoding 'UTF16'$$, filter => 'iconv -t UTF-16 | head -c -1');
@@ -228,6 +242,24 @@ SELECT replace(outcome(format(command, 'file://' || here('late_json'))), here(''
   $$CREATE TABLE t (id int, buyer int); COPY t FROM %L (format 'json')$$,
   $$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files OPTIONS (location %L, format 'json')$$]) command;
 
+-- A process need not have read the file with the old name, as a worker may not.
+DO $$ BEGIN
+  FOR i IN 10 .. 25 LOOP
+    CALL put(format('parts_json/part=%s/a.json', i), format('{"id": 1%s}',
+      CASE WHEN i = 11 THEN ', "buyer": 7' WHEN i > 11 THEN ', "customer": 7' END));
+  END LOOP;
+END $$;
+CALL map('parts', 'parts_json', 'id int, buyer int, part int');
+SELECT attempt(format('SELECT count(buyer) FROM parts WHERE part = %s', part)) FROM unnest(ARRAY[12, 11, 10]) part;
+SET max_parallel_workers_per_gather = 2;
+SET parallel_setup_cost = 0;
+SELECT explain_lines ~ 'Gather' FROM public.explain_lines('SELECT count(buyer) FROM parts') WHERE explain_lines ~ 'Gather';
+SELECT left(attempt('SELECT count(buyer) FROM parts'), 40);
+RESET parallel_setup_cost;
+SET max_parallel_workers_per_gather = 0;
+ALTER FOREIGN TABLE parts ADD customer int, ADD unknown int;
+SELECT count(buyer), count(customer), count(unknown) FROM parts;
+
 -- A field with another kind of value is no new name.
 CALL put('kinds_json/1.json', '{"id": 1, "buyer": 7}');
 CALL put('kinds_json/2.json', '{"id": 2, "page": "a"}');
@@ -252,36 +284,51 @@ SELECT left(attempt(query), 40) FROM unnest(ARRAY['SELECT count(buyer) FROM move
 ALTER FOREIGN TABLE moved ADD customer int;
 SELECT id, coalesce(buyer, customer) FROM moved ORDER BY 1;
 
--- A query reports lines of only delimiters once.
-CALL put('unused/1.csv', E'k,n\na,1\n,\n');
-CALL put('unused/2.csv', E'k,n\n,\nb,2\n,\n');
+-- A line of only delimiters is an empty row of a spreadsheet, or a row of nulls.
+SELECT option, ways(E'k,n\r\na,1\r\n,\r\nb,2\r\n,\r\n', 'k text, n int', option)
+FROM unnest(ARRAY['', $$, skip_empty_rows 'true'$$, $$, skip_empty_rows 'false'$$, $$, null ''$$]) option;
+SELECT ways(E'1,2\n,\n', 'k int, n int');
+
+-- Only a padded title shows a spreadsheet.
+SELECT ways(title || E'\nk,n\na,1\n,\n', 'k text, n int', option)
+FROM (VALUES ('Sales,', ''), ('# Sales', ''), ('Sales,', $$, skip_empty_rows 'false'$$)) v (title, option);
+
+-- The hint works for a table that existed before such a file.
+CALL put('unused/1.csv', E'k,n\na,1\n');
 CALL map('unused', 'unused');
-SET client_min_messages = notice;
+CALL put('unused/2.csv', E'k,n\n,\nb,2\n');
+SELECT attempt('SELECT count(*) FROM unused');
+ALTER FOREIGN TABLE unused OPTIONS (skip_empty_rows 'true');
 SELECT count(*) FROM unused;
-SELECT sum(a.n) FROM unused a, unused b;
-ALTER FOREIGN TABLE unused OPTIONS (null '');
-SELECT count(*) FROM unused;
-SET client_min_messages = warning;
 
 -- Workers share the spelling, and what they have seen of the keys.
 SET max_parallel_workers_per_gather = 1;
 CALL put('p.csv', E'k; n\n' || repeat(E'a; 1.200\n; \n', 200) || 'b; 0,5');
 CALL put('p.json', repeat(E'{"k": "a", "x": 1}\n', 200) || '{"n": 1}');
-SELECT outcome(format($$CREATE TABLE l (k text, %s numeric(8,1)) USING iceberg; COPY l FROM %L;
-  CREATE VIEW t AS SELECT count(*), min(k), sum(%1$s) FROM l$$, name, 'file://' || here(path)))
-FROM (VALUES ('n', 'p.csv'), ('n', 'p.json'), ('m', 'p.json')) v (name, path);
+SELECT outcome(format($$CREATE TABLE l (k text, %s numeric(8,1)) USING iceberg; COPY l FROM %L %s;
+  CREATE VIEW t AS SELECT count(*), min(k), sum(%1$s) FROM l$$, name, 'file://' || here(path), options))
+FROM (VALUES ('n', 'p.csv', '(skip_empty_rows)'), ('n', 'p.csv', '(skip_empty_rows false)'), ('n', 'p.json', ''),
+  ('m', 'p.json', '')) v (name, path, options);
 SELECT replace(outcome(format($$CREATE TABLE t (id int, buyer int) USING iceberg; COPY t FROM %L (format 'json')$$,
   'file://' || here('moved_json'))), here(''), '');
+
+-- A file is judged as a whole, although each worker sees only parts of it.
+CALL put('sorted_json/1.json', repeat(E'{"id": 1, "x": 1}\n', 300) || '{"id": 2, "buyer": 7}');
+CALL put('sorted_json/2.json', '{"id": 3, "buyer": 7}');
+CALL put('split_json/1.json', repeat(E'{"id": 1, "x": 1}\n', 300));
+CALL put('split_json/2.json', '{"id": 3, "buyer": 7}');
+SELECT left(outcome(format($$CREATE TABLE t (id int, buyer int) USING iceberg; COPY t FROM %L (format 'json')$$,
+  'file://' || here(path))), 36) FROM unnest(ARRAY['sorted_json', 'split_json']) path;
+
+-- A later file decides the order of dates for all workers.
 CALL put('late/1.csv', E'k,d\n' || repeat(E'1,\n,\n', 1100) || repeat(E'2,04/03/2024\n', 500));
 CALL put('late/2.csv', E'k,d\n3,25/03/2024\n');
 CREATE TABLE late (k int, d date) USING iceberg;
 \set url 'file://' :here '/late/*.csv'
-SET client_min_messages = notice;
-COPY late FROM :'url';
-SET client_min_messages = warning;
+COPY late FROM :'url' (skip_empty_rows);
 SELECT d, count(*) FROM late GROUP BY 1 ORDER BY 1;
 CALL put('late/3.csv', E'k,d\n4,03/25/2024\n');
-SELECT outcome(format('COPY late FROM %L', :'url'));
+SELECT outcome(format('COPY late FROM %L (skip_empty_rows)', :'url'));
 
 -- Exports load back, with their rows of nulls, whatever DateStyle is.
 CREATE TABLE source AS SELECT (ARRAY[' a', NULL, NULL])[i % 3 + 1] AS s, (ARRAY[1.200, NULL, NULL])[i % 3 + 1] AS n,

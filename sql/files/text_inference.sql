@@ -63,7 +63,7 @@ CALL map('fuzzed', 'fuzz.csv', '', $$header 'true', decimal_separator '.', thous
 SELECT atttypid::regtype::text, array_agg(value) FILTER (WHERE CASE atttypid::regtype::text
     WHEN 'text' THEN result = value
     WHEN 'date' THEN result::date = value::date AND value !~ ':'
-    WHEN 'boolean' THEN result = lower(value)
+    WHEN 'boolean' THEN result = lower(trim(value))
     WHEN 'timestamp without time zone' THEN result::timestamp = value::timestamp AND value !~ ':.*[-+Z]|\d{7}'
     WHEN 'timestamp with time zone' THEN result::timestamptz = value::timestamptz AND value ~ ':.*[-+Z]' AND value !~ '\d{7}'
     ELSE result::numeric = value::numeric AND value !~ '^ *(-?0\d|\+)' END IS NOT TRUE) AS changed

@@ -11,7 +11,6 @@
 #include "plain_files/spelling.h"
 
 #define DIGITS			"0123456789"
-#define PADDING			" \t"
 #define MINUS_SIGN		"\u2212"
 #define PLAIN_SIZE		sizeof ((SpelledValue *) NULL)->plain
 #define MAX_WHOLE_DIGITS 20
@@ -29,6 +28,38 @@ skip(const char **at, const char *prefix)
 		return false;
 	*at += length;
 	return true;
+}
+
+size_t
+spelling_space_length(const char *text)
+{
+	static const char *const wide[] = {"\u00A0", "\u2007", "\u2009", "\u202F", "\u3000"};
+
+	if ((unsigned char) *text < 0x80)
+		return *text == ' ' || *text == '\t';
+	for (size_t i = 0; i < sizeof wide / sizeof *wide; i++)
+	{
+		if (strncmp(text, wide[i], strlen(wide[i])) == 0)
+			return strlen(wide[i]);
+	}
+	return 0;
+}
+
+/* Advances past leading spaces, and returns the length without trailing ones. */
+static size_t
+trim(const char **text)
+{
+	size_t		length = 0;
+	size_t		space;
+
+	while ((space = spelling_space_length(*text)) > 0)
+		*text += space;
+	for (size_t i = 0; (*text)[i] != '\0'; i += space > 0 ? space : 1)
+	{
+		if ((space = spelling_space_length(*text + i)) == 0)
+			length = i + 1;
+	}
+	return length;
 }
 
 /* ---- numbers ---- */
@@ -374,9 +405,7 @@ spelling_read(const Spelling *spelling, SpelledKind kind, const char *text, Spel
 	value->readings = 0;
 	value->is_ambiguous = value->has_short_year = false;
 	value->plain[0] = '\0';
-	text += strspn(text, PADDING);
-	for (length = strlen(text); length > 0 && strchr(PADDING, text[length - 1]) != NULL;)
-		length--;
+	length = trim(&text);
 	if (length > SPELLING_MAX_LENGTH)
 		return;
 	memcpy(trimmed, text, length);

@@ -74,6 +74,9 @@ spelling_begins_with_year(const char *text)
 		spelling_is_digit(text[2]) && spelling_is_digit(text[3]) && text[4] == '-';
 }
 
+/* Returns the bytes of the tab, or the space of any width, with which UTF-8 text begins, or 0. */
+extern size_t spelling_space_length(const char *text);
+
 /* Reads UTF-8 text, and ignores spaces around it.  What follows a date is not validated. */
 extern void spelling_read(const Spelling *spelling, SpelledKind kind, const char *text,
 						  SpelledValue *value);

@@ -293,6 +293,7 @@ static const LakeOption lake_options[] = {
 	{"null", ForeignTableRelationId, NULL, NULL},
 	{"skip", ForeignTableRelationId, NULL, NULL},
 	{"null_padding", ForeignTableRelationId, NULL, "true|false"},
+	{"skip_empty_rows", ForeignTableRelationId, NULL, "true|false"},
 	{"decimal_separator", ForeignTableRelationId, NULL, NULL},
 	{"thousands_separator", ForeignTableRelationId, NULL, NULL},
 	{"date_order", ForeignTableRelationId, NULL, NULL},

@@ -276,7 +276,7 @@ split_options(CopyReader *reader, List **keys)
 			reader->is_inferred |= strcmp(name, COPY_INFERRED_OPTION) == 0;
 			*keys = (List *) option->arg;
 		}
-		else if ((format <= COPY_FILE_CSV && options_is_word("skip|null_padding", name)) ||
+		else if ((format <= COPY_FILE_CSV && options_is_word(LINE_OPTIONS, name)) ||
 				 ((format <= COPY_FILE_CSV || format == COPY_FILE_JSON) &&
 				  options_is_word(SPELLING_OPTIONS, name)) ||
 				 (format == COPY_FILE_PARQUET && strcmp(name, "date_order") == 0))
@@ -394,7 +394,6 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk, const FieldMap *ma
 bool
 copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map)
 {
-	uint64		unused_rows = reader->file.unused_rows;
 	MemoryContext caller;
 
 	if (reader->text == NULL)
@@ -403,9 +402,6 @@ copy_reader_map_fields(CopyReader *reader, const CopyChunk *chunk, FieldMap *map
 	caller = MemoryContextSwitchTo(reader->econtext->ecxt_per_tuple_memory);
 	if (!reader->text->map.is_known)
 		(void) text_rows_next(reader->text);
-
-	/* The chunk is read again. */
-	reader->file.unused_rows = unused_rows;
 	MemoryContextSwitchTo(caller);
 	ResetExprContext(reader->econtext);
 	*map = reader->text->map;
@@ -539,7 +535,6 @@ void
 copy_reader_finish(CopyReader *reader, KeyUsage *usage)
 {
 	ErrorContextCallback context = {error_context_stack, copy_input_describe};
-	uint64		skipped;
 
 	if (reader->text == NULL || reader->input->names == NIL)
 		return;
@@ -548,10 +543,4 @@ copy_reader_finish(CopyReader *reader, KeyUsage *usage)
 	text_rows_add_usage(reader->text, usage);
 	key_usage_check(usage, reader->text->count, reader->keys);
 	error_context_stack = context.previous;
-	if ((skipped = usage->unused_rows + reader->file.unused_rows) > 0)
-		ereport(NOTICE,
-				errmsg_plural("skipped %llu line that has only delimiters",
-							  "skipped %llu lines that have only delimiters",
-							  skipped, (unsigned long long) skipped),
-				errhint("To load such lines as rows of nulls, set the option null to ''."));
 }

@@ -139,18 +139,25 @@ copy_survey_enable_worker(CopyReader *reader, List *source)
 void
 copy_survey_check_keys(CopyReader *reader)
 {
-	if (reader->text->spelling.survey == NULL || reader->text->json == NULL)
+	const char *location;
+
+	if (reader->text->spelling.survey == NULL || !key_sample_is_needed(reader->text))
 		return;
 	if (reader->key_sample == NULL)
 		reader->key_sample = key_sample_create((LakeArena *) GetMemoryChunkContext(reader));
-	key_sample_note_file(reader->key_sample, reader->text, name_to_lake(reader->chunk.name));
-	if (!key_sample_is_needed(reader->key_sample, reader->text))
-		return;
 	if (key_sample_is_incomplete(reader->key_sample, reader->text))
 	{
 		TextSurvey	survey = describe_files(reader);
 
 		key_sample_complete(reader->key_sample, reader->text, &survey);
 	}
-	key_sample_check(reader->key_sample, reader->text, name_to_lake(reader->chunk.name));
+	location = name_to_lake(reader->chunk.name);
+	if ((reader->chunk.is_partial || reader->chunk.is_continuation) &&
+		key_sample_needs_whole(reader->key_sample, reader->text, location))
+	{
+		TextSurvey	survey = describe_files(reader);
+
+		key_sample_read_whole(reader->key_sample, &survey, location);
+	}
+	key_sample_check(reader->key_sample, reader->text, location);
 }

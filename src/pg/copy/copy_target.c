@@ -16,6 +16,7 @@
 #include "pg/config/guc.h"
 #include "pg/config/option_value.h"
 #include "pg/copy/copy_target.h"
+#include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_spelling.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -142,7 +143,7 @@ is_ours(const CopyStmt *statement)
 	{
 		const char *format = strcmp(option->defname, "format") == 0 ? defGetString(option) : "";
 
-		if (options_is_word("server|compression|skip|null_padding|partition_by|file_size_bytes|"
+		if (options_is_word("server|compression|partition_by|file_size_bytes|" LINE_OPTIONS "|"
 							SPELLING_OPTIONS, option->defname) ||
 			strcmp(format, "parquet") == 0 || (strcmp(format, "json") == 0 && !server_has_json))
 			return true;

@@ -19,6 +19,7 @@
 #include "pg/copy/copy_reader.h"
 #include "pg/copy/load_from.h"
 #include "pg/csv_json/column_names.h"
+#include "pg/csv_json/text_file.h"
 #include "pg/csv_json/text_inference.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/load/new_table.h"
@@ -28,7 +29,7 @@
 #include "plain_files/dataset.h"
 
 #define FILE_PARAMETERS \
-	"format|compression|header|delimiter|quote|escape|null|encoding|skip|null_padding|" \
+	"format|compression|header|delimiter|quote|escape|null|encoding|" LINE_OPTIONS "|" \
 	SPELLING_OPTIONS
 
 struct LoadFrom

@@ -329,8 +329,6 @@ load_share(CopyLoad *load, const ParallelWrite *write)
 	{
 		LWLockAcquire(&load->shared->lock, LW_EXCLUSIVE);
 		text_rows_add_usage(load->reader->text, &load->shared->usage);
-		if (IsParallelWorker())
-			load->shared->usage.unused_rows += load->reader->file.unused_rows;
 		LWLockRelease(&load->shared->lock);
 	}
 	ExecDropSingleTupleTableSlot(load->row);
@@ -438,7 +436,7 @@ has_plain_options(List *options)
 {
 	const char *plain =
 		"delimiter|encoding|escape|force_not_null|force_null|format|freeze|header|null|quote|"
-	"null_padding|skip|" SPELLING_OPTIONS "|" COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
+	LINE_OPTIONS "|" SPELLING_OPTIONS "|" COPY_INFERRED_OPTION "|" COPY_STRICT_OPTION;
 
 	foreach_node(DefElem, option, options)
 	{

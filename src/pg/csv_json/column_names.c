@@ -7,7 +7,9 @@
 #include <wctype.h>
 
 #include "catalog/heap.h"
+#include "common/unicode_norm.h"
 #include "mb/pg_wchar.h"
+#include "utils/builtins.h"
 
 #include "base/bytes_map.h"
 #include "base/name_match.h"
@@ -16,6 +18,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
+#include "plain_files/spelling.h"
 
 /* Separates a repeated field's name from the number of its occurrence. */
 #define REPEAT_MARK "__"
@@ -28,6 +31,54 @@ allocate_names(int count)
 				errcode(ERRCODE_TOO_MANY_COLUMNS),
 				errmsg("files can have at most %d columns", MaxHeapAttributeNumber));
 	return palloc_array(char *, count);
+}
+
+/* Could as_typed() change a name in UTF-8?  Few need its allocations. */
+static bool
+needs_retyping(const char *name)
+{
+	for (const char *at = name; *at != '\0'; at++)
+	{
+		const unsigned char *bytes = (const unsigned char *) at;
+		pg_wchar	character[2] = {0};
+		int			length;
+
+		if (!IS_HIGHBIT_SET(*at) || (length = pg_utf_mblen(bytes)) == 1 ||
+			strnlen(at, length) < length)
+			continue;
+		character[0] = utf8_to_unicode(bytes);
+		if (spelling_space_length(at) > 0 ||
+			unicode_is_normalized_quickcheck(UNICODE_NFC, character) != UNICODE_NORM_QC_YES)
+			return pg_verifymbstr(name, strlen(name), true);
+	}
+	return false;
+}
+
+/*
+ * Returns a name as it would be typed: with composed accents, where macOS separates them, and with
+ * ordinary spaces for no-break ones.  The result is name itself, or palloc'd.
+ */
+static const char *
+as_typed(const char *name)
+{
+	char	   *typed;
+	char	   *out;
+
+	if (GetDatabaseEncoding() != PG_UTF8 || !needs_retyping(name))
+		return name;
+	typed = TextDatumGetCString(DirectFunctionCall2(unicode_normalize_func,
+													CStringGetTextDatum(name),
+													CStringGetTextDatum("NFC")));
+	out = typed;
+	for (const char *at = typed; *at != '\0'; out++)
+	{
+		size_t		space = spelling_space_length(at);
+
+		*out = space > 0 && *at != '\t' ? ' ' : *at;
+		at += Max(space, 1);
+	}
+	*out = '\0';
+	return typed;
 }
 
 /* Advances past leading spaces, and returns the length without trailing ones. */
@@ -88,7 +139,7 @@ column_names_choose(char *const *fields, int count)
 	bytes_map_init(&taken, lake_current_arena());
 	for (int i = 0; i < count; i++)
 	{
-		char	   *stem = name_or_position(fields[i], i);
+		char	   *stem = name_or_position(fields[i] != NULL ? as_typed(fields[i]) : NULL, i);
 		int			len = strlen(stem);
 
 		names[i] = pnstrdup(stem, pg_mbcliplen(stem, len, NAMEDATALEN - 1));
@@ -153,6 +204,8 @@ are_equal_folded(const char *a, const char *b)
 bool
 column_names_are_similar(const char *a, const char *b)
 {
+	a = as_typed(a);
+	b = as_typed(b);
 	return are_equal_folded(a, b) || are_equal_folded(column_names_original(a), b) ||
 		are_equal_folded(a, column_names_original(b));
 }

@@ -19,7 +19,10 @@ extern char **column_names_choose(char *const *fields, int count);
 /* Returns the reserved name that a name such as xmin_3 replaces, or else name itself. */
 extern const char *column_names_original(const char *name);
 
-/* Do two names differ only in case and outer spaces, or in that one replaces a reserved name? */
+/*
+ * Do two names differ only in case, outer spaces, and the encoding of accents and spaces, or in
+ * that one replaces a reserved name?
+ */
 extern bool column_names_are_similar(const char *a, const char *b);
 
 /* Do two names differ only in ASCII case and inner separators, as user_id and userId do? */

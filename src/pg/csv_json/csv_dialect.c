@@ -31,10 +31,11 @@
 
 #define MIN_WORD_LETTERS 3
 
+#define DIGITS "0123456789"
+
 typedef struct TrialColumn
 {
 	char	   *first;			/* its field in the first line, or "" */
-	bool		is_repeated;	/* has another line the same field? */
 	TypeEvidence evidence;		/* of the other lines */
 } TrialColumn;
 
@@ -68,8 +69,8 @@ typedef struct HeaderVotes
 	int			matches;		/* name a declared column */
 	int			names;			/* do not parse as their column's type */
 	int			codes;			/* those names that look like A7 */
-	int			identifiers;	/* those codes that could identify their row */
-	int			repeats;		/* occur again in their column of text */
+	int			sequels;		/* those codes that continue a series */
+	const char *last_code;
 	int			values;			/* parse as their column's type */
 	int			years;			/* those values that could also name a column */
 	int			likely_values;	/* in text columns, which accept anything */
@@ -143,10 +144,7 @@ add_line(DialectTrial *trial, const TextFile *file)
 		if (is_first)
 			trial->columns[i].first = lake_strdup(trial->arena, text);
 		else if (i < trial->column_count)
-		{
-			trial->columns[i].is_repeated |= strcmp(text, trial->columns[i].first) == 0;
 			add_value(&trial->columns[i].evidence, text);
-		}
 	}
 	for (int i = 0; DELIMITERS[i] != '\0'; i++)
 		trial->has_delimiter[i] |= strchr(file->line, DELIMITERS[i]) != NULL;
@@ -162,6 +160,8 @@ read_lines(void *arg)
 	TextFile   *file = text_file_open(trial->store, trial->source, false, trial->options);
 	ErrorContextCallback callback = {error_context_stack, text_file_error_context, file};
 
+	if (file->empty_rows == EMPTY_ROWS_REFUSE)
+		file->empty_rows = EMPTY_ROWS_SKIP;
 	error_context_stack = &callback;
 	while (trial->lines < TRIAL_LINES && text_file_next(file, true))
 		add_line(trial, file);
@@ -217,16 +217,10 @@ is_declared(const DialectTrial *trial, int index)
 }
 
 static bool
-begins_with_year(const char *text)
-{
-	return strspn(text, "0123456789") == 4 &&
-		(strncmp(text, "19", 2) == 0 || strncmp(text, "20", 2) == 0);
-}
-
-static bool
 is_year(const char *text)
 {
-	return strlen(text) == 4 && begins_with_year(text);
+	return strlen(text) == 4 && strspn(text, DIGITS) == 4 &&
+		(strncmp(text, "19", 2) == 0 || strncmp(text, "20", 2) == 0);
 }
 
 /* Has a field a digit but no word, as A7, 12b and <5 have? */
@@ -246,20 +240,39 @@ is_code(const char *text)
 	return strpbrk(text, "0123456789") != NULL && (!has_lower_case || letters < MIN_WORD_LETTERS);
 }
 
-/* Does a code begin as a column's name does, like Q1 and 2024Q1, and unlike 12b and <5? */
+/* Does a code differ from an earlier one only by a higher number, as Q2 does from Q1? */
 static bool
-begins_like_name(const char *text)
+is_sequel(const char *earlier, const char *code)
 {
-	text += strspn(text, " ");
-	return strchr("0123456789<>~+-", text[0]) == NULL || begins_with_year(text);
+	int			order = 0;
+
+	while (*earlier != '\0' || *code != '\0')
+	{
+		int			earlier_digits = strspn(earlier, DIGITS);
+		int			digits = strspn(code, DIGITS);
+
+		if (earlier_digits == 0 || digits == 0)
+		{
+			if (*earlier++ != *code++)
+				return false;
+			continue;
+		}
+		if (order == 0)
+			order = digits != earlier_digits ?
+				digits - earlier_digits : memcmp(code, earlier, digits);
+		earlier += earlier_digits;
+		code += digits;
+	}
+	return order > 0;
 }
 
-/* Is a code unlike a name, or does it stand where keys do, as A7 in a first column of integers? */
-static bool
-is_identifier(const char *text, int index, Oid type)
+static void
+count_code(HeaderVotes *votes, const char *code)
 {
-	return !begins_like_name(text) ||
-		(index == 0 && type == INT8OID && text[0] >= 'A' && text[0] <= 'Z');
+	code += strspn(code, " ");
+	votes->codes++;
+	votes->sequels += votes->last_code != NULL && is_sequel(votes->last_code, code);
+	votes->last_code = code;
 }
 
 static HeaderVotes
@@ -281,10 +294,7 @@ count_votes(const DialectTrial *trial)
 		add_value(&first, text);
 		type = inferred_type_of_values(column->evidence.has_values ? &column->evidence : &first);
 		if (type == TEXTOID)
-		{
-			votes.likely_values += text[strspn(text, "0123456789 +-.,:/$%")] == '\0';
-			votes.repeats += column->is_repeated;
-		}
+			votes.likely_values += text[strspn(text, DIGITS " +-.,:/$%")] == '\0';
 		else if (first.null_marker != NULL || inferred_type_is_special(text) ||
 				 value_category(text, &first) == TypeCategory(type))
 		{
@@ -294,8 +304,8 @@ count_votes(const DialectTrial *trial)
 		else
 		{
 			votes.names++;
-			votes.codes += is_code(text);
-			votes.identifiers += is_code(text) && is_identifier(text, i, type);
+			if (is_code(text))
+				count_code(&votes, text);
 		}
 	}
 	return votes;
@@ -352,11 +362,12 @@ detect_header(const DialectTrial *trial)
 	FirstLine	first = judge_first_line(trial, votes);
 
 	/*
-	 * One code above numbers is a name, as in "region,Q1", unless the line
-	 * has a sign of data.
+	 * A code above numbers can be a name, as in "region,Q1", or an unusual
+	 * value, as in "Alice,A7".  Only a series such as Q1, Q2 tells them
+	 * apart.
 	 */
-	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.names == 1 && votes.codes == 1 &&
-		votes.identifiers + votes.repeats + votes.likely_values > 0)
+	if (first == FIRST_IS_HEADER && votes.matches == 0 && votes.codes == votes.names &&
+		votes.sequels == 0)
 		first = FIRST_IS_UNCLEAR;
 	if (first == FIRST_IS_UNCLEAR && !trial->has_failed &&
 		!(trial->is_ragged && options_find_local(trial->options, "null_padding") == NULL))
@@ -391,9 +402,14 @@ try_delimiter(const DialectTrial *base, const char *delimiter)
 		DialectTrial rest = try_option(&whole, "skip", psprintf("%d", whole.candidates[i]));
 		HeaderVotes votes = count_votes(&rest);
 
-		if (judge_first_line(&rest, votes) == FIRST_IS_HEADER &&
-			(!rest.is_ragged || votes.matches > 0))
-			return rest;
+		if (judge_first_line(&rest, votes) != FIRST_IS_HEADER ||
+			(rest.is_ragged && votes.matches == 0))
+			continue;
+
+		/* Only a spreadsheet pads its title to the width of the table. */
+		if (whole.width == rest.width && !text_file_keeps_unused_rows(rest.options))
+			options_set_default(&rest.options, "skip_empty_rows", "true");
+		return rest;
 	}
 	return whole;
 }

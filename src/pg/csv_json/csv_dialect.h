@@ -22,8 +22,8 @@ extern const MatchedFile *csv_dialect_choose_file(ObjectStore *store, FileList f
 
 /*
  * Returns a palloc'd copy of the options for text_file_open(), to which delimiter, header and, if
- * necessary, skip have been added unless they were given.  Raises 22P04 if the file has two
- * readings.  Malformed lines are left for the reader to report.
+ * necessary, skip and skip_empty_rows have been added unless they were given.  Raises 22P04 if the
+ * file has two readings.  Malformed lines are left for the reader to report.
  */
 extern List *csv_dialect_detect(ObjectStore *store, const MatchedFile *source, List *options,
 								const DeclaredFields *declared);

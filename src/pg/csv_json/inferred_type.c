@@ -132,6 +132,21 @@ is_infinite(const char *text)
 	return strcmp(text, "Infinity") == 0 || strcmp(text, "inf") == 0 || strcmp(text, "Inf") == 0;
 }
 
+/* Spaces around it are ignored, as they are around numbers. */
+static bool
+is_boolean(const char *text)
+{
+	size_t		length;
+
+	text += strspn(text, " ");
+	length = strcspn(text, " ");
+	if (text[length + strspn(text + length, " ")] != '\0')
+		return false;
+	return (length == 1 && (*text == 't' || *text == 'f')) ||
+		(length == strlen("true") && pg_strncasecmp(text, "true", length) == 0) ||
+		(length == strlen("false") && pg_strncasecmp(text, "false", length) == 0);
+}
+
 static bool
 inferred_type_fits(const char *text, Oid type, int32 typmod)
 {
@@ -142,8 +157,7 @@ inferred_type_fits(const char *text, Oid type, int32 typmod)
 	switch (type)
 	{
 		case BOOLOID:
-			return strcmp(text, "t") == 0 || strcmp(text, "f") == 0 ||
-				pg_strcasecmp(text, "true") == 0 || pg_strcasecmp(text, "false") == 0;
+			return is_boolean(text);
 		case INT8OID:
 			return is_number(text, &shape) && fits_bigint(text, &shape);
 		case FLOAT8OID:
@@ -256,6 +270,12 @@ inferred_type_add(TypeEvidence *evidence, const char *text, bool is_json_string)
 								!shape.has_exponent << AS_NUMERIC);
 		if (is_respelled_code(evidence, text, &shape))
 			evidence->excluded = ~0;
+		evidence->has_integer |= shape.scale == 0;
+		if (shape.scale > 0 && text[(*text == '-') + shape.integer_digits + shape.scale] == '0')
+		{
+			evidence->has_point_zero |= shape.scale == 1;
+			evidence->has_padding |= shape.scale > 1;
+		}
 		evidence->scale_varies |= evidence->has_values && shape.scale != evidence->scale;
 		evidence->scale = Max(evidence->scale, shape.scale);
 		evidence->integer_digits = Max(evidence->integer_digits, shape.integer_digits);
@@ -285,6 +305,14 @@ inferred_type_choose(const TypeEvidence *evidence, int32 *typmod)
 		return candidates[i];
 	}
 	return TEXTOID;
+}
+
+bool
+inferred_type_loses_digits(const TypeEvidence *evidence)
+{
+	/* Many programs write each whole number of type double as 3.0. */
+	return evidence->scale_varies && (evidence->excluded & (1 << AS_NUMERIC)) == 0 &&
+		(evidence->has_padding || (evidence->has_point_zero && evidence->has_integer));
 }
 
 Oid

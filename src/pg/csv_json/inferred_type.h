@@ -15,6 +15,9 @@ typedef struct TypeEvidence
 	int			integer_digits; /* the maximum among the numbers */
 	int			scale;			/* likewise */
 	bool		scale_varies;
+	bool		has_integer;	/* a number such as 3 */
+	bool		has_point_zero; /* one such as 3.0 */
+	bool		has_padding;	/* one such as 3.10 */
 	const char *null_marker;	/* a value such as NA, which the other fields
 								 * do not cover, or NULL */
 
@@ -33,6 +36,12 @@ extern bool inferred_type_is_special(const char *text);
 
 /* Returns the best type for the values, which is text if no other fits, and sets *typmod. */
 extern Oid	inferred_type_choose(const TypeEvidence *evidence, int32 *typmod);
+
+/*
+ * Would that type of numbers change how some values are written, as those of 3.9 and 3.10?  They
+ * could be versions, and only numeric without a scale keeps them apart from 3.90 and 3.1.
+ */
+extern bool inferred_type_loses_digits(const TypeEvidence *evidence);
 
 /* Like inferred_type_choose(), but as if the null markers were nulls. */
 extern Oid	inferred_type_of_values(const TypeEvidence *evidence);

@@ -11,7 +11,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "runtime/array.h"
 
 /* The files are evenly spaced, and include the first and the last. */
 #define SAMPLED_FILES	8
@@ -23,31 +22,37 @@
 typedef struct SampledFile
 {
 	KeyCounts  *keys;
-	int			records;
+	int64		records;
 } SampledFile;
-
-/* What the finished files have shown about a column */
-typedef struct ColumnHistory
-{
-	const char *supplier;		/* the first file that had it, or NULL */
-	bool		is_sampled;		/* has that been added to the sample? */
-	const char *suspect;		/* an earlier file with unused keys, or NULL */
-	List	   *rivals;			/* the KeyCount of each of those keys */
-} ColumnHistory;
 
 struct KeySample
 {
-	LAKE_ARRAY(SampledFile) files;
-	BytesMap	histories;		/* by the name of the column */
+	LakeArena  *arena;
+	List	   *files;			/* the SampledFile of each evenly spaced one */
+
+	/*
+	 * By the name of each column that those lack, the first SampledFile that
+	 * has it, or no_file
+	 */
+	BytesMap	suppliers;
 	bool		is_taken;
+
+	/* The last file of key_sample_read_whole(), or NULL */
+	LakeArena  *whole_arena;
+	const char *whole_location;
+	SampledFile *whole;
 };
 
 typedef struct FileVisit
 {
 	const TextSurvey *survey;
 	const MatchedFile *source;
-	SampledFile sampled;
+	bool		reads_all;
+	SampledFile *sampled;
 } FileVisit;
+
+static KeyCounts no_keys;
+static SampledFile no_file = {&no_keys};
 
 /* ---- taking a sample ---- */
 
@@ -57,31 +62,37 @@ read_records(void *arg)
 	FileVisit  *visit = arg;
 	TextFile   *file = text_file_open(visit->survey->store, visit->source, true,
 									  visit->survey->options);
+	MemoryContext line_context = (MemoryContext) lake_arena_create(NULL, "lake line");
 	int64		bytes = 0;
 
-	while (visit->sampled.records < SAMPLED_RECORDS && bytes < SAMPLED_BYTES &&
+	MemoryContextSwitchTo(line_context);
+	while ((visit->reads_all ||
+			(visit->sampled->records < SAMPLED_RECORDS && bytes < SAMPLED_BYTES)) &&
 		   text_file_next(file, false))
 	{
-		visit->sampled.records++;
+		visit->sampled->records++;
 		bytes += file->line_len;
-		json_record_visit(file->line, file->line_len, key_counts_add, visit->sampled.keys);
+		json_record_visit(file->line, file->line_len, key_counts_add, visit->sampled->keys);
+		MemoryContextReset(line_context);
 	}
 }
 
-static void
-add_file(KeySample *sample, const TextSurvey *survey, const MatchedFile *source)
+/* Returns the keys of the first or all records of a file, in arena. */
+static SampledFile *
+sample_file(LakeArena *arena, const TextSurvey *survey, const MatchedFile *source, bool reads_all)
 {
-	FileVisit	visit = {survey, source, {key_counts_create(sample->files.arena)}};
+	FileVisit	visit = {survey, source, reads_all, lake_alloc(arena, sizeof(SampledFile))};
 	LakeArena  *scratch = lake_arena_create(NULL, "lake sample");
 	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) scratch);
 	LakeErrorContext error_context;
 
+	visit.sampled->keys = key_counts_create(arena);
 	lake_context_push(&error_context, "sampling file", source->location);
 	(void) lake_try_data(read_records, &visit);
 	lake_context_pop(&error_context);
 	MemoryContextSwitchTo(caller);
 	lake_arena_destroy(scratch);
-	lake_array_append(&sample->files, visit.sampled);
+	return visit.sampled;
 }
 
 KeySample *
@@ -89,54 +100,9 @@ key_sample_create(LakeArena *arena)
 {
 	KeySample  *sample = lake_alloc(arena, sizeof *sample);
 
-	lake_array_init(&sample->files, arena);
-	bytes_map_init(&sample->histories, arena);
+	sample->arena = arena;
+	bytes_map_init(&sample->suppliers, arena);
 	return sample;
-}
-
-/* Returns the history of a column, or NULL before key_sample_note_file() has seen it. */
-static ColumnHistory *
-history_of(const KeySample *sample, const char *column)
-{
-	return bytes_map_find(&sample->histories, text_as_bytes(column));
-}
-
-/* Remembers a file that lacks a column, in case only a later one turns out to have it. */
-static void
-note_suspect(ColumnHistory *history, const TextRows *rows, const char *location)
-{
-	foreach_ptr(const KeyCount, key, json_fields_usual_unused_keys(rows->json))
-	{
-		KeyCount	copy = {pstrdup(key->name), key->count, key->kinds};
-
-		history->rivals = lappend_copy(history->rivals, copy);
-	}
-	if (history->rivals != NIL)
-		history->suspect = pstrdup(location);
-}
-
-void
-key_sample_note_file(KeySample *sample, const TextRows *rows, const char *location)
-{
-	MemoryContext caller = MemoryContextSwitchTo((MemoryContext) sample->files.arena);
-
-	for (int i = 0; i < rows->count; i++)
-	{
-		ColumnHistory *history = history_of(sample, rows->keys[i]);
-
-		if (history == NULL)
-		{
-			history = palloc0(sizeof *history);
-			bytes_map_add(&sample->histories, text_as_bytes(pstrdup(rows->keys[i])), history);
-		}
-		if (history->supplier != NULL)
-			continue;
-		if (!json_fields_file_lacks(rows->json, i))
-			history->supplier = pstrdup(location);
-		else if (history->suspect == NULL && text_rows_file_lacks(rows, i))
-			note_suspect(history, rows, location);
-	}
-	MemoryContextSwitchTo(caller);
 }
 
 /* Returns the sum of the counts of the keys that a column would take in a sampled file. */
@@ -158,93 +124,128 @@ count_column(const SampledFile *file, const char *column)
 	return found;
 }
 
-static bool
-has_column(const KeySample *sample, const char *column)
+/* Returns the sampled files that have a column, or else what the search for it has found. */
+static List *
+files_with(const KeySample *sample, const char *column)
 {
-	for (size_t i = 0; i < sample->files.count; i++)
+	SampledFile *supplier = bytes_map_find(&sample->suppliers, text_as_bytes(column));
+	List	   *files = NIL;
+
+	if (supplier != NULL)
+		return list_make1(supplier);
+	foreach_ptr(SampledFile, file, sample->files)
 	{
-		if (count_column(&sample->files.items[i], column).count > 0)
-			return true;
+		if (count_column(file, column).count > 0)
+			files = lappend(files, file);
 	}
-	return false;
+	return files;
 }
 
-/* Returns a column whose supplier must be added, since a file and the sample lack it, or NULL. */
-static ColumnHistory *
-find_unsampled(const KeySample *sample, const TextRows *rows)
+/* Returns the columns that the finished file and the sample lack, and that need a search. */
+static List *
+unknown_columns(const KeySample *sample, const TextRows *rows)
 {
+	List	   *columns = NIL;
+
 	for (int i = 0; i < rows->count; i++)
 	{
-		ColumnHistory *history = history_of(sample, rows->keys[i]);
-
-		if (history->supplier != NULL && !history->is_sampled &&
-			(history->suspect != NULL || text_rows_file_lacks(rows, i)) &&
-			!has_column(sample, rows->keys[i]))
-			return history;
+		if (text_rows_file_lacks(rows, i) && files_with(sample, rows->keys[i]) == NIL)
+			columns = lappend(columns, rows->keys[i]);
 	}
-	return NULL;
+	return columns;
 }
 
 bool
 key_sample_is_incomplete(const KeySample *sample, const TextRows *rows)
 {
-	return !sample->is_taken || find_unsampled(sample, rows) != NULL;
+	return !sample->is_taken || unknown_columns(sample, rows) != NIL;
+}
+
+static void
+set_supplier(KeySample *sample, const char *column, SampledFile *file)
+{
+	bytes_map_add(&sample->suppliers, text_as_bytes(lake_strdup(sample->arena, column)), file);
+}
+
+/* Finds the first file that has each of some columns.  Frees the list. */
+static void
+search_files(KeySample *sample, List *columns, const TextSurvey *survey)
+{
+	for (int i = 0; survey->files.count > 1 && i < survey->files.count && columns != NIL; i++)
+	{
+		LakeArena  *arena = lake_arena_create(sample->arena, "lake sampled keys");
+		SampledFile *file = sample_file(arena, survey, &survey->files.files[i], false);
+		List	   *missing = NIL;
+
+		foreach_ptr(char, column, columns)
+		{
+			if (count_column(file, column).count > 0)
+				set_supplier(sample, column, file);
+			else
+				missing = lappend(missing, column);
+		}
+		if (list_length(missing) == list_length(columns))
+			lake_arena_destroy(arena);
+		list_free(columns);
+		columns = missing;
+	}
+	foreach_ptr(char, column, columns)
+		set_supplier(sample, column, &no_file);
+}
+
+static void
+take_sample(KeySample *sample, const TextSurvey *survey)
+{
+	FileList	files = survey->files;
+	int			count = Min(files.count, SAMPLED_FILES);
+	List	   *sampled = NIL;
+	MemoryContext caller;
+
+	for (int64 i = 0; count > 1 && i < count; i++)
+	{
+		const MatchedFile *source = &files.files[i * (files.count - 1) / (count - 1)];
+
+		sampled = lappend(sampled, sample_file(sample->arena, survey, source, false));
+	}
+	caller = MemoryContextSwitchTo((MemoryContext) sample->arena);
+	sample->files = list_copy(sampled);
+	MemoryContextSwitchTo(caller);
+	sample->is_taken = true;
 }
 
 void
 key_sample_complete(KeySample *sample, const TextRows *rows, const TextSurvey *survey)
 {
-	FileList	files = survey->files;
-	int			count = Min(files.count, SAMPLED_FILES);
-	ColumnHistory *history;
-
-	for (int64 i = 0; !sample->is_taken && count > 1 && i < count; i++)
-		add_file(sample, survey, &files.files[i * (files.count - 1) / (count - 1)]);
-	sample->is_taken = true;
-	while ((history = find_unsampled(sample, rows)) != NULL)
-	{
-		for (int i = 0; count > 1 && i < files.count; i++)
-		{
-			if (strcmp(files.files[i].location, history->supplier) == 0)
-				add_file(sample, survey, &files.files[i]);
-		}
-		history->is_sampled = true;
-	}
+	if (!sample->is_taken)
+		take_sample(sample, survey);
+	search_files(sample, unknown_columns(sample, rows), survey);
 }
 
 /* ---- comparing a file with it ---- */
 
 bool
-key_sample_is_needed(const KeySample *sample, const TextRows *rows)
+key_sample_is_needed(const TextRows *rows)
 {
-	bool		lacks_column = false;
-
 	for (int i = 0; i < rows->count; i++)
 	{
-		const ColumnHistory *history = history_of(sample, rows->keys[i]);
-
-		if (history->suspect != NULL && history->supplier != NULL)
-			return true;
-		lacks_column |= text_rows_file_lacks(rows, i);
+		if (text_rows_file_lacks(rows, i))
+			return json_fields_usual_unused_keys(rows->json) != NIL;
 	}
-	return lacks_column && json_fields_usual_unused_keys(rows->json) != NIL;
+	return false;
 }
 
-/* Raises an error if one of the unused keys of a file may be the new name of a column. */
-static void
-check_column(const KeySample *sample, const char *column, List *rivals, const char *location)
+/* Returns one of the unused keys of a file that may be the new name of a column, or NULL. */
+static const char *
+find_new_name(const KeySample *sample, const char *column, List *rivals)
 {
-	List	   *companions = NIL;
+	List	   *companions = files_with(sample, column);
 	uint32		kinds = 0;
 	bool		is_usual = false;
 
-	for (size_t i = 0; i < sample->files.count; i++)
+	foreach_ptr(const SampledFile, file, companions)
 	{
-		const SampledFile *file = &sample->files.items[i];
 		KeyCount	found = count_column(file, column);
 
-		if (found.count > 0)
-			companions = lappend(companions, file->keys);
 		kinds |= found.kinds;
 		is_usual |= 2 * found.count > file->records;
 	}
@@ -253,28 +254,75 @@ check_column(const KeySample *sample, const char *column, List *rivals, const ch
 		/* If the sample has only nulls, the column could be of any kind. */
 		bool		is_renamed = kinds == 0 || (rival->kinds & kinds) != 0;
 
-		foreach_ptr(const KeyCounts, keys, companions)
-			is_renamed &= bytes_map_find(&keys->by_name, text_as_bytes(rival->name)) == NULL;
+		foreach_ptr(const SampledFile, file, companions)
+			is_renamed &= bytes_map_find(&file->keys->by_name, text_as_bytes(rival->name)) == NULL;
 		if (is_renamed)
-			column_names_report_renamed(column, rival->name, location);
+			return rival->name;
 	}
+	return NULL;
+}
+
+bool
+key_sample_needs_whole(const KeySample *sample, const TextRows *rows, const char *location)
+{
+	List	   *rivals = json_fields_usual_unused_keys(rows->json);
+
+	for (int i = 0; i < rows->count && !strings_equal(sample->whole_location, location); i++)
+	{
+		if (text_rows_file_lacks(rows, i) && find_new_name(sample, rows->keys[i], rivals) != NULL)
+			return true;
+	}
+	return false;
 }
 
 void
-key_sample_check(KeySample *sample, const TextRows *rows, const char *location)
+key_sample_read_whole(KeySample *sample, const TextSurvey *survey, const char *location)
 {
-	List	   *unused_keys = json_fields_usual_unused_keys(rows->json);
+	for (int i = 0; i < survey->files.count; i++)
+	{
+		if (strcmp(survey->files.files[i].location, location) != 0)
+			continue;
+		if (sample->whole_arena == NULL)
+			sample->whole_arena = lake_arena_create(sample->arena, "lake sampled keys");
+		lake_arena_reset(sample->whole_arena);
+		sample->whole = sample_file(sample->whole_arena, survey, &survey->files.files[i], true);
+		sample->whole_location = lake_strdup(sample->whole_arena, location);
+	}
+}
 
+/* Returns those of some keys that most records of a file have. */
+static List *
+keys_usual_in(const SampledFile *file, List *keys)
+{
+	List	   *usual = NIL;
+
+	foreach_ptr(const KeyCount, key, keys)
+	{
+		KeyCount   *found = bytes_map_find(&file->keys->by_name, text_as_bytes(key->name));
+
+		if (found != NULL && 2 * found->count > file->records)
+			usual = lappend(usual, found);
+	}
+	return usual;
+}
+
+void
+key_sample_check(const KeySample *sample, const TextRows *rows, const char *location)
+{
+	bool		has_whole = strings_equal(sample->whole_location, location);
+	List	   *rivals = json_fields_usual_unused_keys(rows->json);
+
+	if (has_whole)
+		rivals = keys_usual_in(sample->whole, rivals);
 	for (int i = 0; i < rows->count; i++)
 	{
-		ColumnHistory *history = history_of(sample, rows->keys[i]);
+		const char *column = rows->keys[i];
+		const char *new_name;
 
-		if (text_rows_file_lacks(rows, i))
-			check_column(sample, rows->keys[i], unused_keys, location);
-		if (history->suspect != NULL && history->supplier != NULL)
-		{
-			check_column(sample, rows->keys[i], history->rivals, history->suspect);
-			history->suspect = NULL;
-		}
+		if (!text_rows_file_lacks(rows, i) ||
+			(has_whole && count_column(sample->whole, column).count > 0))
+			continue;
+		if ((new_name = find_new_name(sample, column, rivals)) != NULL)
+			column_names_report_renamed(column, new_name, location);
 	}
 }

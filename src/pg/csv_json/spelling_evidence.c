@@ -13,7 +13,7 @@
 
 #define DIGITS			"0123456789"
 
-/* A column whose fractions all have this many digits is taken for amounts. */
+/* Except between commas, a column is taken for amounts if all fractions have this many digits. */
 #define AMOUNT_SCALE	2
 
 static Witness *
@@ -94,7 +94,7 @@ note_form(SpellingEvidence *evidence, const EvidenceSource *source, const char *
 		mark[1 + scale + strspn(mark + 1 + scale, " ")] == '\0' && (mark[1] != '0' || scale == 1);
 	if (own->separator == '\0')
 		own->separator = *mark;
-	own->has_other_scale |= scale != AMOUNT_SCALE;
+	own->has_other_scale |= scale != AMOUNT_SCALE || source->spelling.assumes_point;
 	own->is_conclusive |= evidence->is_declared || !is_pair || *mark != own->separator ||
 		(*mark == '.' && source->spelling.prefers_point);
 }
@@ -212,9 +212,8 @@ is_undecided(const SpellingEvidence *all, SpelledKind kind)
 		pg_popcount32(spelling_readings_of(kind) & ~all->kinds[kind].refuted) > 1;
 }
 
-/* Do only columns that could have lists or codes show the decimal mark? */
-static bool
-is_weak(const SpellingEvidence *all)
+bool
+spelling_evidence_is_weak(const SpellingEvidence *all)
 {
 	return all->kinds[SPELLED_NUMBER].refuted != 0 && !all->kinds[SPELLED_NUMBER].is_conclusive;
 }
@@ -223,7 +222,7 @@ is_weak(const SpellingEvidence *all)
 static bool
 is_doubtful(const SpellingEvidence *all)
 {
-	return is_weak(all) && all->kinds[SPELLED_NUMBER].dependent != NULL;
+	return spelling_evidence_is_weak(all) && all->kinds[SPELLED_NUMBER].dependent != NULL;
 }
 
 bool
@@ -284,7 +283,7 @@ spelling_evidence_options(const SpellingEvidence *all, List *options)
 		bool		is_preferred = is_undecided(all, kind) && all->kinds[kind].ambiguous == NULL;
 
 		/* With declared columns, it comes from fields that are not read. */
-		if (kind == SPELLED_NUMBER && all->is_declared && is_weak(all))
+		if (kind == SPELLED_NUMBER && all->is_declared && spelling_evidence_is_weak(all))
 			continue;
 		text_spelling_record(&options, kind,
 							 is_preferred ? READING_POINT : ~all->kinds[kind].refuted);

@@ -36,7 +36,7 @@ typedef struct KindEvidence
 
 	/* For columns that could have lists or codes; see note_form() */
 	bool		is_conclusive;	/* are the values certainly numbers? */
-	bool		has_other_scale;	/* has any not two decimal places? */
+	bool		has_other_scale;	/* is any unlike an amount? */
 	char		separator;		/* the first point or comma, or 0 */
 	Witness    *dependent;		/* the first that needs another column */
 } KindEvidence;
@@ -64,6 +64,9 @@ extern const char *spelling_evidence_add(SpellingEvidence *evidence, const Evide
 /* Adds the evidence of a column to that of all.  If they conflict, the earlier one prevails. */
 extern void spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence,
 									const char *column);
+
+/* Do only columns that could have lists or codes show the decimal mark? */
+extern bool spelling_evidence_is_weak(const SpellingEvidence *all);
 
 /* Is there a value with several readings, which no other value has decided? */
 extern bool spelling_evidence_is_lacking(const SpellingEvidence *all);

@@ -162,12 +162,14 @@ text_file_attach(TextFile *file, CopyFromState copy, bool is_json, List *options
 {
 	file->copy = copy;
 	file->is_json = is_json;
-	file->keeps_unused_rows = !compat_copy_is_csv(&copy->opts) ||
-		text_file_keeps_unused_rows(options);
+	if (!compat_copy_is_csv(&copy->opts) || text_file_keeps_unused_rows(options))
+		file->empty_rows = EMPTY_ROWS_KEEP;
 	foreach_node(DefElem, option, options)
 	{
 		if (strcmp(option->defname, "null_padding") == 0)
 			file->pads_lines = defGetBoolean(option);
+		if (strcmp(option->defname, "skip_empty_rows") == 0)
+			file->empty_rows = defGetBoolean(option) ? EMPTY_ROWS_SKIP : EMPTY_ROWS_KEEP;
 	}
 
 	/* A part of a character could be mistaken for a backslash. */
@@ -339,7 +341,7 @@ read_json(TextFile *file)
 	return is_found;
 }
 
-/* Does a line hold no row?  See text_file_keeps_unused_rows(). */
+/* Does a line hold no row?  Raises an error if that is unclear; see EmptyRows. */
 static inline bool
 is_blank(const TextFile *file, bool follows_empty)
 {
@@ -350,8 +352,15 @@ is_blank(const TextFile *file, bool follows_empty)
 		return false;
 	if (file->field_count <= 1)
 		return strspn(line, " ") == file->line_len;
-	return !follows_empty && !file->keeps_unused_rows &&
-		strspn(line, (char[]) {delimiter, file->is_spaced ? ' ' : '\0', '\0'}) == file->line_len;
+	if (strspn(line, (char[]) {delimiter, file->is_spaced ? ' ' : '\0', '\0'}) != file->line_len)
+		return false;
+	if (file->empty_rows == EMPTY_ROWS_REFUSE && !follows_empty)
+		ereport(ERROR,
+				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
+				errmsg("line has only delimiters"),
+				errdetail("It could be an empty row of a spreadsheet, or a row of nulls."),
+				errhint("Set the option skip_empty_rows to true to omit such lines, or to false to read them as rows."));
+	return file->empty_rows == EMPTY_ROWS_SKIP;
 }
 
 /* Removes the space after each delimiter. */
@@ -381,8 +390,8 @@ text_file_next(TextFile *file, bool skips_blank)
 		file->line = file->copy->line_buf.data;
 		file->line_len = file->copy->line_buf.len;
 		if (skips_blank && is_blank(file, follows_empty))
-			file->unused_rows += file->field_count > 1;
-		else if (!(file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0))
+			continue;
+		if (!(file->is_inline && file->line_len == 2 && strcmp(file->line, "\\.") == 0))
 			break;
 	}
 	if (file->is_spaced)
@@ -393,8 +402,16 @@ text_file_next(TextFile *file, bool skips_blank)
 bool
 text_file_next_header(TextFile *file)
 {
+	EmptyRows	below_header = file->empty_rows;
+	bool		is_found;
+
+	/* No row can be above the header. */
+	if (below_header == EMPTY_ROWS_REFUSE)
+		file->empty_rows = EMPTY_ROWS_SKIP;
 	file->is_spaced = false;
-	if (!text_file_next(file, true))
+	is_found = text_file_next(file, true);
+	file->empty_rows = below_header;
+	if (!is_found)
 		return false;
 	file->header_line = text_file_line(file);
 	file->is_spaced = file->field_count > 1;

@@ -3,8 +3,8 @@
  *
  * Options are DefElems.  delimiter, quote, escape and null mean what they do for COPY, encoding
  * defaults to UTF8, and compression to what the file's name implies.  skip is a number of leading
- * lines to discard, and null_padding accepts short lines.  format can be "text" for COPY's format
- * of that name.  Others are ignored.
+ * lines to discard, null_padding accepts short lines, and skip_empty_rows decides EmptyRows.
+ * format can be "text" for COPY's format of that name.  Others are ignored.
  */
 #ifndef LAKE_TEXT_FILE_H
 #define LAKE_TEXT_FILE_H
@@ -20,6 +20,21 @@
 /* The usual ones, in order of preference */
 #define DELIMITERS ",\t;|"
 
+/* The options that say which lines are rows, and which the server's COPY does not have */
+#define LINE_OPTIONS "skip|null_padding|skip_empty_rows"
+
+/*
+ * What to do with a line of only delimiters.  A spreadsheet saves an unused row that way, and COPY
+ * and pandas write a row of nulls that way.
+ */
+typedef enum EmptyRows
+{
+	EMPTY_ROWS_REFUSE,			/* unless it follows an empty line, where our
+								 * exports put a row of nulls */
+	EMPTY_ROWS_SKIP,
+	EMPTY_ROWS_KEEP
+} EmptyRows;
+
 typedef struct TextFile
 {
 	/* The current line or JSON record, in the database encoding */
@@ -31,7 +46,7 @@ typedef struct TextFile
 	/* The caller may set these at any time. */
 	const char *column;			/* for text_file_error_context() */
 	const char *value;			/* likewise */
-	uint64		unused_rows;	/* how many have been skipped */
+	EmptyRows	empty_rows;
 	JsonStream	json;
 	bool		is_partial;		/* does the input end before the file does? */
 	bool		is_spaced;		/* does a space follow each delimiter? */
@@ -45,7 +60,6 @@ typedef struct TextFile
 	LakeArena  *arena;
 	FileStream *stream;
 	struct CopyFromStateData *copy;
-	bool		keeps_unused_rows;
 	bool		has_begun;
 	int			longest_line;
 	uint64		header_line;	/* its number, or 0 */
@@ -79,11 +93,7 @@ extern TextFile *text_file_open(ObjectStore *store, const MatchedFile *source, b
 extern void text_file_attach(TextFile *file, struct CopyFromStateData *copy, bool is_json,
 							 List *options);
 
-/*
- * A spreadsheet saves an unused row as a line of only delimiters, which is also how COPY writes a
- * row of nulls.  Such a line is a row only after an empty line, where our exports put it, or if the
- * option null is explicitly empty.  This tells whether the options say the latter.
- */
+/* Is the option null explicitly empty?  That makes EMPTY_ROWS_KEEP the default. */
 extern bool text_file_keeps_unused_rows(List *options);
 
 /* Returns the number of the current line. */
@@ -93,11 +103,11 @@ extern uint64 text_file_line(const TextFile *file);
 extern bool text_file_next_header(TextFile *file);
 
 /*
- * Advances to the next record, or returns false at the end.  skips_blank omits empty lines, lines
- * of spaces, and unused rows.
+ * Advances to the next record, or returns false at the end.  skips_blank omits empty lines and
+ * lines of spaces, and applies empty_rows.
  *
- * Raises 22P04 for malformed CSV, 22P02 for malformed text between JSON records, and 54000 for a
- * record that needs too much memory.
+ * Raises 22P04 for malformed CSV or a refused line, 22P02 for malformed text between JSON records,
+ * and 54000 for a record that needs too much memory.
  */
 extern bool text_file_next(TextFile *file, bool skips_blank);
 

@@ -61,7 +61,7 @@ text_format_validate(const TableFormat *format, List *options)
 	{
 		const char *name = option->defname;
 
-		if (options_is_word("header|delimiter|quote|escape|null|skip|null_padding", name))
+		if (options_is_word("header|delimiter|quote|escape|null|" LINE_OPTIONS, name))
 			format_require(format, format == &csv_format, psprintf("option \"%s\"", name));
 		if (options_is_word("encoding|compression|directory_columns|" SPELLING_OPTIONS, name))
 			format_require(format, format_is_text(format), psprintf("option \"%s\"", name));

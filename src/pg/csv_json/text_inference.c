@@ -233,17 +233,27 @@ sample_lines(TextSample *sample, TextFile *file)
 	MemoryContextSwitchTo(caller);
 }
 
-/* 2.50 looks plain, but is not a number in a file that has decimal commas. */
 static Oid
-choose_type(const ColumnSample *column, int32 *typmod)
+choose_type(const ColumnSample *column, bool is_json, int32 *typmod)
 {
 	Oid			type = inferred_type_choose(&column->evidence, typmod);
 	SpelledKind kind;
 
-	if (!text_spelling_kind(type, &kind) || !column->spelling.kinds[kind].is_excluded)
+	if (!text_spelling_kind(type, &kind))
+		return type;
+
+	/*
+	 * 2.50 looks plain, but is not a number in a file that has decimal
+	 * commas.
+	 */
+	if (column->spelling.kinds[kind].is_excluded)
+		type = TEXTOID;
+	else if (!is_json && inferred_type_loses_digits(&column->evidence))
+		type = NUMERICOID;
+	else
 		return type;
 	*typmod = -1;
-	return TEXTOID;
+	return type;
 }
 
 static TextLayout *
@@ -267,7 +277,7 @@ make_layout(const TextSample *sample)
 		*column = (TextColumn) {names[i], sample->keys[i] != NULL ? sample->keys[i] : names[i],
 								JSONBOID, -1};
 		if (!sample->columns[i].needs_jsonb)
-			column->type = choose_type(&sample->columns[i], &column->typmod);
+			column->type = choose_type(&sample->columns[i], sample->is_json, &column->typmod);
 	}
 	return layout;
 }
@@ -425,8 +435,12 @@ text_infer(ObjectStore *store, FileList files, int sample_size, bool is_json, Li
 	if (declared != NIL)
 		return layout;
 
-	/* A date that decides the order may come after the sample. */
-	if (sample_size != TEXT_SAMPLE_ALL && spelling_evidence_is_lacking(&all))
+	/*
+	 * A value that decides may come after the sample.  So may one that a
+	 * decimal mark would decide, which then must not be taken from lists.
+	 */
+	if (sample_size != TEXT_SAMPLE_ALL &&
+		(spelling_evidence_is_lacking(&all) || spelling_evidence_is_weak(&all)))
 		return text_infer(store, files, TEXT_SAMPLE_ALL, is_json, sample->options, NIL);
 	spelling_evidence_check(&all);
 	layout->options = spelling_evidence_options(&all, sample->options);

@@ -349,9 +349,12 @@ is_plain(const TextRows *rows, const RowColumn *column, const char *text)
 	PlainPoints plain = text_spelling_plain_points(&rows->spelling);
 	int			points;
 
+	if (column->kind == SPELLED_DATE && column->is_inferred)
+		return fast_input_is_iso(text, column->type);
+
+	/* The input function does not ignore a no-break space at the end. */
 	if (column->kind == SPELLED_DATE)
-		return column->is_inferred ?
-			fast_input_is_iso(text, column->type) : spelling_begins_with_year(text);
+		return spelling_begins_with_year(text) && !IS_HIGHBIT_SET(text[strlen(text) - 1]);
 	points = text_spelling_count_points(text);
 	if (points != 1 || column->is_integer)
 		return points == 0;

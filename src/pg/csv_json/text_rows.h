@@ -28,7 +28,6 @@ typedef struct KeyUsage
 {
 	bool		is_supplied[MaxHeapAttributeNumber];	/* for each column */
 	char		unused_key[NAMEDATALEN];	/* one without a column, or "" */
-	uint64		unused_rows;	/* that workers have skipped; see TextFile */
 } KeyUsage;
 
 typedef struct TextRows

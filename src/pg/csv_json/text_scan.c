@@ -6,7 +6,6 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
 #include "mb/pg_wchar.h"
 
 #include "base/text.h"
@@ -63,23 +62,6 @@ typedef struct TextScan
 	ObjectStore *store;
 	int64		row_count;
 } TextScan;
-
-/* The start of the last statement that has skipped lines of only delimiters, or 0 */
-static TimestampTz reported_statement;
-
-/* ---- reporting skipped lines ---- */
-
-/* Tells the user that lines of only delimiters were skipped, once per statement and process. */
-static void
-report_unused_rows(void)
-{
-	if (reported_statement == GetCurrentStatementStartTimestamp())
-		return;
-	reported_statement = GetCurrentStatementStartTimestamp();
-	ereport(NOTICE,
-			errmsg("skipping lines that have only delimiters"),
-			errhint("To read such lines as rows of nulls, give the foreign table the option null ''."));
-}
 
 /* ---- columns ---- */
 
@@ -277,11 +259,10 @@ check_keys(const TextScan *scan)
 	if (!table->is_json)
 		return;
 	text_rows_check_any_key(scan->text);
+	if (!key_sample_is_needed(scan->text))
+		return;
 	if (table->key_sample == NULL)
 		table->key_sample = key_sample_create(dataset->table.arena);
-	key_sample_note_file(table->key_sample, scan->text, scan->merger->source.location);
-	if (!key_sample_is_needed(table->key_sample, scan->text))
-		return;
 	if (key_sample_is_incomplete(table->key_sample, scan->text))
 	{
 		FileList	files = {dataset->task_count, palloc_array(MatchedFile, dataset->task_count)};
@@ -323,8 +304,6 @@ read_batch(TextScan *scan, RowBuffer *rows)
 	}
 	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
-	if (scan->file->unused_rows > 0)
-		report_unused_rows();
 }
 
 static bool
