@@ -82,11 +82,16 @@ SELECT FROM lake.set_current_snapshot('gaps', ref => 'repair');
 SELECT rows('gaps');
 ROLLBACK;
 
--- If a column cannot be computed, the rows are filled once they have been corrected.
+-- If a column cannot be computed, it has to be dropped until the rows have been corrected.
 ALTER TABLE gaps ADD share int GENERATED ALWAYS AS (6 / units) STORED;
 SELECT FROM lake.create_branch('gaps', 'repair', :invalid);
+\echo :LAST_ERROR_SQLSTATE
+SELECT FROM lake.create_tag('gaps', 'invalid', :invalid);
+ALTER TABLE gaps DROP share;
+SELECT FROM lake.create_branch('gaps', 'repair', :invalid);
 SET lakefdw.branch = 'repair';
-UPDATE gaps SET units = id, currency = 'EUR' WHERE id < 3;
+UPDATE gaps SET units = id WHERE id < 3;
 RESET lakefdw.branch;
 SELECT FROM lake.set_current_snapshot('gaps', ref => 'repair');
+ALTER TABLE gaps ADD share int GENERATED ALWAYS AS (6 / units) STORED;
 SELECT rows('gaps');

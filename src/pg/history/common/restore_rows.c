@@ -120,8 +120,7 @@ fill_branch(void *arg)
 
 /*
  * Prepares a new branch, whose rows may be invalid, and returns its head.  The check comes first,
- * because it lets the lake's columns hold the nulls of the rows that are rewritten.  Rows that
- * cannot be filled must still get their branch, where they can be repaired.
+ * because it lets the lake's columns hold the nulls of the rows that are rewritten.
  */
 static int64
 prepare_new_branch(const LakeRelation *relation, const HistoryChange *change, int64 head_id)
@@ -136,11 +135,11 @@ prepare_new_branch(const LakeRelation *relation, const HistoryChange *change, in
 	if (ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
 		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
 		ReThrowError(error);
-	ereport(WARNING,
-			errmsg("newer columns are null in branch \"%s\", because some rows are invalid",
-				   name_from_lake(change->ref)),
-			errhint("Set those columns in the rows that you correct.  The other rows are filled when the branch becomes main."));
-	return head_id;
+	ereport(ERROR,
+			errcode(error->sqlerrcode),
+			errmsg("cannot compute the newer columns of the rows in branch \"%s\": %s",
+				   name_from_lake(change->ref), error->message),
+			errhint("To correct those rows, drop the column that fails, and add it again afterward. To only read them, create a tag."));
 }
 
 int64
