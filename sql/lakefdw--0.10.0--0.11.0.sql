@@ -32,9 +32,21 @@ COMMENT ON FUNCTION lake.abandon_mirror(regclass) IS
 -- Undoing
 --
 
--- The repair of a schema must not omit a dropped partition.
-ALTER TABLE lake_private.dropped_tables ADD parent oid, ADD dropped_by text,
-  ADD was_lowest boolean;
+-- This is not dumped, since it has OIDs.  A row holds what was in force before changed_at.  The
+-- names are null if the relation did not exist, and lake_table is null if it was partitioned.
+CREATE TABLE lake_private.past_places (
+  changed_at timestamptz NOT NULL,
+  changed_by text,
+  relid oid NOT NULL,
+  schema_name text,
+  table_name text,
+  parent oid NOT NULL,
+  lake_table text,
+  is_remapped boolean NOT NULL
+);
+COMMENT ON TABLE lake_private.past_places IS
+  'internal: the earlier names and parents of lake tables and partitioned tables';
+CREATE INDEX past_places_time ON lake_private.past_places (changed_at);
 
 --
 -- Copies and restores
@@ -162,7 +174,7 @@ DECLARE
 BEGIN
   FOREACH rel IN ARRAY '{lake_private.restored_places, lake_private.created_tables,
     lake_private.seen_tables, lake_private.seen_columns, lake_private.key_summaries,
-    lake_private.cold_versions}'::regclass[]
+    lake_private.cold_versions, lake_private.past_places}'::regclass[]
   LOOP
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
@@ -215,7 +227,7 @@ CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
     'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
     'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE INDEX', 'CREATE SCHEMA', 'CREATE SERVER',
     'CREATE TABLE', 'CREATE TABLE AS', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP OWNED', 'DROP SCHEMA',
-    'DROP TABLE', 'IMPORT FOREIGN SCHEMA', 'SELECT INTO')
+    'DROP TABLE', 'IMPORT FOREIGN SCHEMA', 'SELECT INTO', 'DROP FOREIGN TABLE', 'DROP SERVER')
   EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
 ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS

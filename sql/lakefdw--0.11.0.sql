@@ -1187,6 +1187,22 @@ COMMENT ON TABLE lake_private.past_definitions IS
   'internal: the earlier definitions of managed tables';
 CREATE INDEX past_definitions_uuid ON lake_private.past_definitions (table_uuid COLLATE "C");
 
+-- This is not dumped, since it has OIDs.  A row holds what was in force before changed_at.  The
+-- names are null if the relation did not exist, and lake_table is null if it was partitioned.
+CREATE TABLE lake_private.past_places (
+  changed_at timestamptz NOT NULL,
+  changed_by text,
+  relid oid NOT NULL,
+  schema_name text,
+  table_name text,
+  parent oid NOT NULL,
+  lake_table text,
+  is_remapped boolean NOT NULL
+);
+COMMENT ON TABLE lake_private.past_places IS
+  'internal: the earlier names and parents of lake tables and partitioned tables';
+CREATE INDEX past_places_time ON lake_private.past_places (changed_at);
+
 -- This is not dumped, since it has the OIDs of roles.
 CREATE TABLE lake_private.dropped_tables (
   schema_name name NOT NULL,
@@ -1197,10 +1213,7 @@ CREATE TABLE lake_private.dropped_tables (
   files bigint NOT NULL,
   metadata_location text NOT NULL,
   options text[] NOT NULL,
-  script text[] NOT NULL,
-  parent oid,
-  dropped_by text,
-  was_lowest boolean
+  script text[] NOT NULL
 );
 COMMENT ON TABLE lake_private.dropped_tables IS
   'internal: the definitions of dropped managed tables';
@@ -1992,13 +2005,14 @@ CREATE FUNCTION lake_private.lakefdw_collect_commands() RETURNS event_trigger
 COMMENT ON FUNCTION lake_private.lakefdw_collect_commands() IS
   'makes PostgreSQL report the objects of a command to event triggers';
 
--- This needs the tags of all our triggers on ddl_command_end.
+-- This needs the tags of all our triggers on ddl_command_end.  The last two only load the library,
+-- whose hook records the places of dropped tables.
 CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
   WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
     'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
     'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE INDEX', 'CREATE SCHEMA', 'CREATE SERVER',
     'CREATE TABLE', 'CREATE TABLE AS', 'CREATE TRIGGER', 'CREATE VIEW', 'DROP OWNED', 'DROP SCHEMA',
-    'DROP TABLE', 'IMPORT FOREIGN SCHEMA', 'SELECT INTO')
+    'DROP TABLE', 'IMPORT FOREIGN SCHEMA', 'SELECT INTO', 'DROP FOREIGN TABLE', 'DROP SERVER')
   EXECUTE FUNCTION lake_private.lakefdw_collect_commands();
 ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS

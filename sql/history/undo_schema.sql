@@ -182,7 +182,7 @@ SELECT moment() AS night \gset
 DROP TABLE gone;
 GRANT USAGE ON SCHEMA undo_rest TO regress_night_job;
 GRANT ALL ON plain, with_key, undo_shop.part TO regress_night_job;
-SET client_min_messages = warning;
+SET client_min_messages = notice;
 SET ROLE regress_night_job;
 SELECT rel, detail FROM lake.revert_schema('undo_rest', :'night');
 RESET ROLE;
@@ -220,22 +220,6 @@ SELECT FROM lake.undrop_table('undo_shop.two');
 ALTER TABLE events ATTACH PARTITION undo_shop.two FOR VALUES IN (2);
 SELECT FROM lake.rollback_schema('undo_parts', :'whole');
 SELECT sum(id) FROM events;
-
--- Retention drops the lowest range, which no longer changes.  Any other partition is missed.
-CREATE TABLE days (day int) PARTITION BY RANGE (day);
-CREATE TABLE undo_shop.day1 PARTITION OF days FOR VALUES FROM (1) TO (2) USING iceberg;
-CREATE TABLE day2 PARTITION OF days FOR VALUES FROM (2) TO (3) USING iceberg;
-CREATE TABLE day3 PARTITION OF days FOR VALUES FROM (3) TO (4) USING iceberg;
-INSERT INTO days VALUES (1), (2), (3);
-SELECT moment() AS evening \gset
-DELETE FROM day3;
-\set repair 'SELECT try(format(''SELECT lake.rollback_schema(%L, %L); SELECT sum(day) FROM days'', ''undo_parts'', :''evening''))'
-SET client_min_messages = warning;
-BEGIN; DROP TABLE undo_shop.day1; :repair; DROP TABLE day2; :repair; ROLLBACK;
-BEGIN; DROP TABLE day2; :repair; ROLLBACK;
-DELETE FROM undo_shop.day1;
-DROP TABLE undo_shop.day1;
-:repair;
 
 DROP SCHEMA undo_schema, undo_shop, undo_alias, undo_rest, undo_parts CASCADE;
 DROP SERVER undo_schema;

@@ -23,6 +23,7 @@
 
 #include "io/http/http.h"
 #include "pg/cleanup/dropped_tables.h"
+#include "pg/cleanup/past_places.h"
 #include "pg/config/guc.h"
 #include "pg/ddl/ddl_event.h"
 #include "pg/ddl/table/alter_server.h"
@@ -555,6 +556,7 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 	identity_objects_created += access == OAT_POST_CREATE;
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);
+	past_places_object_accessed(access, class_id, object_id, sub_id);
 	if (access == OAT_FUNCTION_EXECUTE)
 		identity_check_volatility(object_id);
 	if (access == OAT_DROP)

@@ -12,6 +12,7 @@
 #include "pg/catalog/disk_cache.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/past_places.h"
 #include "pg/clone/merge_table.h"
 #include "pg/config/guc.h"
 #include "pg/config/option.h"
@@ -49,6 +50,14 @@ PG_FUNCTION_INFO_V1(lakefdw_handler);
 PG_FUNCTION_INFO_V1(lakefdw_validator);
 PG_FUNCTION_INFO_V1(lakefdw_rest_request);
 
+/* Records what the transaction's DDL has replaced.  This is the argument of xact_init(). */
+static void
+record_ddl(int64 time_ms)
+{
+	before_drop_record_replaced(time_ms);
+	past_places_record(time_ms);
+}
+
 void
 _PG_init(void)
 {
@@ -58,7 +67,7 @@ _PG_init(void)
 	disk_cache_init();
 	guc_define();
 	pending_check_init();
-	xact_init(before_drop_record_replaced);
+	xact_init(record_ddl);
 	time_travel_init();
 	vector_hooks.init();
 	queue_scan_init();

@@ -44,6 +44,7 @@
 #include "pg/cleanup/leftover_files.h"
 #include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/past_places.h"
 #include "pg/cleanup/queued_table.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
@@ -835,6 +836,7 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
 	dropped_tables_prune();
+	past_places_prune();
 }
 
 DeletionCounts

@@ -38,9 +38,6 @@ enum
 	DROPPED_LOCATION,
 	DROPPED_OPTIONS,
 	DROPPED_SCRIPT,
-	DROPPED_PARENT,
-	DROPPED_BY,
-	DROPPED_WAS_LOWEST,
 	DROPPED_COLUMNS
 };
 
@@ -75,10 +72,7 @@ dropped_table_record(DroppedTable *table)
 		[DROPPED_AT] = TimestampTzGetDatum(table->dropped_at),
 		[DROPPED_LOCATION] = CStringGetTextDatum(name_from_lake(table->metadata_location)),
 		[DROPPED_OPTIONS] = table->options,
-		[DROPPED_SCRIPT] = table->script,
-		[DROPPED_PARENT] = ObjectIdGetDatum(table->parent),
-		[DROPPED_BY] = CStringGetTextDatum(GetUserNameFromId(GetSessionUserId(), false)),
-		[DROPPED_WAS_LOWEST] = BoolGetDatum(table->was_lowest)
+		[DROPPED_SCRIPT] = table->script
 	};
 
 	CommandCounterIncrement();
@@ -108,9 +102,8 @@ compare_times(const ListCell *a, const ListCell *b)
 									((const DroppedTable *) lfirst(b))->dropped_at);
 }
 
-/* The conditions come first, because reading the queue is expensive. */
-static List *
-list_tables(const char *schema, const char *name, TimestampTz since)
+List *
+dropped_tables_list(const char *schema, const char *name)
 {
 	Relation	rel = private_table_open("dropped_tables", AccessShareLock);
 	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
@@ -128,33 +121,16 @@ list_tables(const char *schema, const char *name, TimestampTz since)
 		table.name = pstrdup(NameStr(*DatumGetName(values[DROPPED_NAME])));
 		table.owner = DatumGetObjectId(values[DROPPED_OWNER]);
 		if ((schema != NULL && strcmp(table.schema, schema) != 0) ||
-			(name != NULL && strcmp(table.name, name) != 0) ||
-			DatumGetTimestampTz(values[DROPPED_AT]) <= since || !read_queue(values, &table))
+			(name != NULL && strcmp(table.name, name) != 0) || !read_queue(values, &table))
 			continue;
 		table.metadata_location = name_to_lake(TextDatumGetCString(values[DROPPED_LOCATION]));
 		table.options = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_OPTIONS]));
 		table.script = PointerGetDatum(PG_DETOAST_DATUM_COPY(values[DROPPED_SCRIPT]));
-		if (!nulls[DROPPED_PARENT])
-			table.parent = DatumGetObjectId(values[DROPPED_PARENT]);
-		table.dropped_by = nulls[DROPPED_BY] ? NULL : TextDatumGetCString(values[DROPPED_BY]);
-		table.was_lowest = !nulls[DROPPED_WAS_LOWEST] && DatumGetBool(values[DROPPED_WAS_LOWEST]);
 		tables = lappend_copy(tables, table);
 	}
 	table_close(rel, NoLock);
 	list_sort(tables, compare_times);
 	return tables;
-}
-
-List *
-dropped_tables_list(const char *schema, const char *name)
-{
-	return list_tables(schema, name, DT_NOBEGIN);
-}
-
-List *
-dropped_tables_since(TimestampTz since)
-{
-	return list_tables(NULL, NULL, since);
 }
 
 DroppedTable *

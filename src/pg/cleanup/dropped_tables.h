@@ -21,9 +21,6 @@ typedef struct DroppedTable
 	Datum		options;		/* as in pg_foreign_table */
 	Datum		script;			/* see definition/saved.h */
 	TimestampTz dropped_at;		/* queued_at of its files */
-	Oid			parent;			/* if it was a partition, or InvalidOid */
-	const char *dropped_by;		/* the session user; NULL before 0.11.0 */
-	bool		was_lowest;		/* of the parent's range partitions? */
 
 	/* The rest is set by dropped_table_find(). */
 	ItemPointerData tid;
@@ -48,9 +45,6 @@ extern DroppedTable *dropped_table_find(const char *schema, const char *name,
  * schema or name matches any.
  */
 extern List *dropped_tables_list(const char *schema, const char *name);
-
-/* Likewise, for the tables of any name that have been dropped after a time. */
-extern List *dropped_tables_since(TimestampTz since);
 
 /*
  * Returns the owner in the record of the table with this UUID, even if its files are no longer all

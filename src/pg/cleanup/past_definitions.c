@@ -73,13 +73,13 @@ server_name(Oid relid)
 }
 
 void
-past_definition_record(const char *server, const char *uuid, const PastDefinition *past)
+past_definition_record(Oid relid, const PastDefinition *past)
 {
 	Relation	rel = private_table_open("past_definitions", RowExclusiveLock);
 	bool		nulls[PAST_COLUMNS] = {false};
 	Datum		values[PAST_COLUMNS] = {
-		[PAST_SERVER] = DirectFunctionCall1(namein, CStringGetDatum(server)),
-		[PAST_UUID] = CStringGetTextDatum(name_from_lake(uuid)),
+		[PAST_SERVER] = DirectFunctionCall1(namein, CStringGetDatum(server_name(relid))),
+		[PAST_UUID] = CStringGetTextDatum(name_from_lake(past_definitions_uuid(relid))),
 		[PAST_REPLACED] = Int64GetDatum(past->replaced_ms),
 		[PAST_SCHEMA] = Int32GetDatum(past->schema_id),
 		[PAST_OWNER] = ObjectIdGetDatum(past->owner),
@@ -96,7 +96,7 @@ void
 past_definitions_begin(Oid relid)
 {
 	if (past_definitions_uuid(relid) != NULL)
-		past_definition_record(server_name(relid), past_definitions_uuid(relid),
+		past_definition_record(relid,
 							   &(PastDefinition) {.replaced_ms = lake_now_ms(), .schema_id = -1});
 }
 
@@ -109,27 +109,6 @@ compare_times(const ListCell *a, const ListCell *b)
 	return (left > right) - (left < right);
 }
 
-/* Returns the values of a tuple, to which the result points. */
-static PastRow
-decode_row(Relation rel, HeapTuple tuple)
-{
-	Datum		values[PAST_COLUMNS];
-	bool		nulls[PAST_COLUMNS];
-	PastRow		row = {.tid = tuple->t_self};
-
-	heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-	row.server = NameStr(*DatumGetName(values[PAST_SERVER]));
-	row.past.replaced_ms = DatumGetInt64(values[PAST_REPLACED]);
-	row.past.schema_id = DatumGetInt32(values[PAST_SCHEMA]);
-	if (!nulls[PAST_SCRIPT])
-	{
-		row.past.owner = DatumGetObjectId(values[PAST_OWNER]);
-		row.past.options = PointerGetDatum(PG_DETOAST_DATUM(values[PAST_OPTIONS]));
-		row.past.script = PointerGetDatum(PG_DETOAST_DATUM(values[PAST_SCRIPT]));
-	}
-	return row;
-}
-
 /* Returns the PastRows of a UUID, oldest first.  A NULL server matches all. */
 static List *
 read_rows(const char *server, const char *uuid)
@@ -140,8 +119,20 @@ read_rows(const char *server, const char *uuid)
 	foreach_ptr(HeapTupleData, tuple,
 				extension_table_find(rel, "past_definitions_uuid", name_from_lake(uuid)))
 	{
-		PastRow		row = decode_row(rel, tuple);
+		Datum		values[PAST_COLUMNS];
+		bool		nulls[PAST_COLUMNS];
+		PastRow		row = {.tid = tuple->t_self};
 
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		row.server = NameStr(*DatumGetName(values[PAST_SERVER]));
+		row.past.replaced_ms = DatumGetInt64(values[PAST_REPLACED]);
+		row.past.schema_id = DatumGetInt32(values[PAST_SCHEMA]);
+		if (!nulls[PAST_SCRIPT])
+		{
+			row.past.owner = DatumGetObjectId(values[PAST_OWNER]);
+			row.past.options = PointerGetDatum(PG_DETOAST_DATUM(values[PAST_OPTIONS]));
+			row.past.script = PointerGetDatum(PG_DETOAST_DATUM(values[PAST_SCRIPT]));
+		}
 		if (server == NULL || strcmp(row.server, server) == 0)
 			rows = lappend_copy(rows, row);
 	}
@@ -160,29 +151,6 @@ past_definitions_since(Oid relid, int64 time_ms)
 		if (row->past.replaced_ms > time_ms)
 			later = lappend(later, &row->past);
 	}
-	return later;
-}
-
-List *
-past_definitions_of_all(int64 time_ms)
-{
-	Relation	rel = private_table_open("past_definitions", AccessShareLock);
-	SysScanDesc scan = system_scan_all(RelationGetRelid(rel), NULL);
-	List	   *rows = NIL;
-	List	   *later = NIL;
-	HeapTuple	tuple;
-
-	while ((tuple = system_next(scan)) != NULL)
-	{
-		PastRow		row = decode_row(rel, heap_copytuple(tuple));
-
-		if (row.past.replaced_ms > time_ms && row.past.script != 0)
-			rows = lappend_copy(rows, row);
-	}
-	table_close(rel, AccessShareLock);
-	list_sort(rows, compare_times);
-	foreach_ptr(PastRow, row, rows)
-		later = lappend(later, &row->past);
 	return later;
 }
 

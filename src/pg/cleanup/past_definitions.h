@@ -22,9 +22,8 @@ typedef struct PastDefinition
 /* Returns the UUID of an existing relation whose definitions are recorded, or else NULL. */
 extern const char *past_definitions_uuid(Oid relid);
 
-/* Records an earlier definition of the table with a result of past_definitions_uuid(). */
-extern void past_definition_record(const char *server, const char *uuid,
-								   const PastDefinition *past);
+/* Records an earlier definition of a relation for which past_definitions_uuid() is not NULL. */
+extern void past_definition_record(Oid relid, const PastDefinition *past);
 
 /* Notes that the earlier definitions of a relation are unknown, if its definitions are recorded. */
 extern void past_definitions_begin(Oid relid);
@@ -34,12 +33,6 @@ extern void past_definitions_begin(Oid relid);
  * past_definitions_uuid() must not be NULL for the relation.
  */
 extern List *past_definitions_since(Oid relid, int64 time_ms);
-
-/*
- * Returns the PastDefinitions of all tables that were replaced after a time, oldest first.  It
- * omits the unknown ones.
- */
-extern List *past_definitions_of_all(int64 time_ms);
 
 /* Deletes the definitions from times to which the transaction's version can no longer travel. */
 extern void past_definitions_expire(const LakeRelation *relation);

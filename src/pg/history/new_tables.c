@@ -1,46 +1,27 @@
 /*
- * The tables that a schema's repair omits, which have been created or dropped since its start.
+ * The tables that a schema's repair omits, which have been created since its start.
  *
  * Emptying them would destroy the copies that a user saves before a repair.  But a new table must
  * not be omitted if queries from before that time would now read it: if it is a partition, or if it
- * was only empty.  Likewise, a dropped table must not be omitted if such queries would miss its
- * rows, because it was a partition or another table has taken its name.  The exception is
- * ordinary retention, which drops the lowest range partition after it has stopped changing.
+ * was only empty.
  */
 #include "postgres.h"
 
-#include "catalog/partition.h"
-#include "catalog/pg_class.h"
-#include "foreign/foreign.h"
-#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
 #include "base/text.h"
-#include "pg/catalog/registry.h"
-#include "pg/cleanup/dropped_tables.h"
 #include "pg/cleanup/holds.h"
 #include "pg/config/selector.h"
 #include "pg/history/new_tables.h"
 #include "pg/util/compat.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 #include "table/cleanup.h"
 #include "table/lineage/history_view.h"
 #include "table/lineage/lineage.h"
 
 /* Iceberg's default for write.metadata.previous-versions-max */
 #define DEFAULT_LOGGED_VERSIONS 100
-
-/* The argument and the result of examine_dropped() */
-typedef struct DroppedHistory
-{
-	const DroppedTable *dropped;
-	TimestampTz since;
-	bool		is_new;
-	bool		is_unchanged;	/* since that time? */
-} DroppedHistory;
 
 /* Returns a time in milliseconds since 1970. */
 static int64
@@ -142,37 +123,6 @@ may_have_been_empty(const LakeRelation *relation, TimestampTz since)
 	return count > 0 && ((int64) count >= limit || log[0].timestamp_ms <= to_milliseconds(since));
 }
 
-/* lake_try callback that sets the results in a DroppedHistory. */
-static void
-examine_dropped(void *arg)
-{
-	DroppedHistory *old = arg;
-	const ForeignServer *server = GetForeignServerByName(old->dropped->server, false);
-	const LakeTable *table = lake_metadata_open(server->serverid, old->dropped->metadata_location,
-												server->owner);
-
-	old->is_new = is_first_written_after(table, registry_open_server(server->serverid, NULL)->store,
-										 old->since);
-	old->is_unchanged = table->current_snapshot != NULL &&
-		table->current_snapshot->timestamp_ms <= to_milliseconds(old->since);
-}
-
-/* Examines the history of a dropped table.  If that is unreadable, both results are false. */
-static DroppedHistory
-read_dropped(const DroppedTable *dropped, TimestampTz since)
-{
-	DroppedHistory old = {.dropped = dropped, .since = since};
-
-	(void) lake_try(examine_dropped, &old);
-	return old;
-}
-
-bool
-dropped_table_is_lost_since(const DroppedTable *dropped, TimestampTz since)
-{
-	return dropped->dropped_at > since && !read_dropped(dropped, since).is_new;
-}
-
 void
 new_table_check_omission(const LakeRelation *relation, TimestampTz since, const char *role)
 {
@@ -195,79 +145,4 @@ new_table_check_omission(const LakeRelation *relation, TimestampTz since, const 
 					   relation->name),
 				errdetail("Another engine has made its first commit, and it may have been empty before."),
 				errhint("To remove its rows, TRUNCATE the table first. To keep them, move it to another schema for the call."));
-}
-
-/* Was a table a partition of one that still exists, and in a schema or below a table that is? */
-static bool
-was_partition_in(const DroppedTable *dropped, Oid schema)
-{
-	bool		found = strcmp(dropped->schema, get_namespace_name(schema)) == 0;
-
-	if (get_rel_relkind(dropped->parent) != RELKIND_PARTITIONED_TABLE)
-		return false;
-	foreach_oid(ancestor, lcons_oid(dropped->parent, get_partition_ancestors(dropped->parent)))
-		found |= get_rel_namespace(ancestor) == schema;
-	return found;
-}
-
-/* Would the selection include the drop of a table, if that were a commit? */
-static bool
-selects_drop(const CommitSelection *selection, const DroppedTable *dropped)
-{
-	if (selection->is_by_time && dropped->dropped_at > selection->until)
-		return false;
-	return selection->role == NULL || dropped->dropped_by == NULL ||
-		strcmp(selection->role, name_to_lake(dropped->dropped_by)) == 0;
-}
-
-/* Has a lake table of a schema taken the name of a dropped table? */
-static bool
-is_replaced_in(const DroppedTable *dropped, Oid schema)
-{
-	return strcmp(dropped->schema, get_namespace_name(schema)) == 0 &&
-		is_lake_foreign_table(get_relname_relid(dropped->name, schema));
-}
-
-/* Refuses to omit a dropped table, which was a partition unless another has taken its name. */
-[[noreturn]] static void
-throw_lost(const DroppedTable *dropped, const char *name, bool is_replaced)
-{
-	if (is_replaced)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot undo the changes of table \"%s\", which has been dropped and created again",
-					   name),
-				errhint("Rename the new table, and have the owner call lake.undrop_table(%s, '%s'). To keep the new table instead, move it to another schema for the call.",
-						quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
-	ereport(ERROR,
-			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("cannot undo the changes of partition \"%s\", which has been dropped since",
-				   name),
-			errdetail("Table \"%s\" would lack its rows.", get_rel_name(dropped->parent)),
-			errhint("Have the owner call lake.undrop_table(%s, '%s'), and attach the partition. To do without it, drop it again after the call.",
-					quote_literal_cstr(name), timestamptz_to_str(dropped->dropped_at)));
-}
-
-void
-dropped_tables_check_omission(Oid schema, const CommitSelection *selection)
-{
-	foreach_ptr(const DroppedTable, dropped, dropped_tables_since(selection->since))
-	{
-		const char *name = quote_qualified_identifier(dropped->schema, dropped->name);
-		bool		is_replaced = is_replaced_in(dropped, schema);
-		DroppedHistory old;
-
-		if (!(is_replaced || was_partition_in(dropped, schema)) ||
-			!selects_drop(selection, dropped))
-			continue;
-		old = read_dropped(dropped, selection->since);
-		if (!old.is_new && (is_replaced || !dropped->was_lowest || !old.is_unchanged))
-			throw_lost(dropped, name, is_replaced);
-
-		/* The caller warns of the tables in the schema itself. */
-		if (!old.is_new && strcmp(dropped->schema, get_namespace_name(schema)) != 0)
-			ereport(WARNING,
-					errmsg("omitting table \"%s\", which has been dropped since", name),
-					errhint("Its owner can bring it back with lake.undrop_table()."));
-	}
 }

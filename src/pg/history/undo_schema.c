@@ -28,11 +28,11 @@
 #include "pg/functions/change_table.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_ids.h"
+#include "pg/history/moved_tables.h"
 #include "pg/history/new_tables.h"
 #include "pg/history/revert/revert.h"
 #include "pg/history/revert/revert_cascade.h"
 #include "pg/history/rollback/rollback.h"
-#include "pg/history/swapped_tables.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/managed_record.h"
@@ -96,6 +96,7 @@ typedef struct SchemaUndo
 	Oid			schema;
 	List	   *relids;			/* of the schema's relations */
 	List	   *tables;			/* an UndoneTable for each */
+	List	   *repaired;		/* the OIDs of those that are not omitted */
 	List	   *transactions;	/* UndoneTransactions */
 	BytesMap	by_record;		/* finds those by their record */
 	SelectedCommits selected;	/* the roles and matches of all tables */
@@ -262,7 +263,6 @@ static void
 lock_tables(SchemaUndo *undo)
 {
 	List	   *relations = NIL;
-	List	   *relids = NIL;
 	List	   *expected = NIL;
 
 	undo->relids = add_outside_partitions(schema_lock_relations(undo->schema, AccessShareLock));
@@ -278,11 +278,11 @@ lock_tables(SchemaUndo *undo)
 		if (table->relation == NULL)
 			continue;
 		relations = lappend(relations, unconstify(LakeRelation *, table->relation));
-		relids = lappend_oid(relids, table->outcome.relid);
+		undo->repaired = lappend_oid(undo->repaired, table->outcome.relid);
 	}
 	row_lock_tables(relations);
 	PushActiveSnapshot(GetTransactionSnapshot());
-	lock_catalog_entries(relids);
+	lock_catalog_entries(undo->repaired);
 	PopActiveSnapshot();
 }
 
@@ -419,17 +419,17 @@ warn_of_other_schemas(const SchemaUndo *undo)
 }
 
 /*
- * Warns of each table of the schema that has been dropped since the start.  That discloses nothing,
- * because every role could see their names in pg_class.
+ * Lists the tables of the schema that have been dropped since the start, which no name leads to and
+ * the result cannot show.  That discloses nothing, because every role could see them in pg_class.
  */
 static void
-warn_of_dropped_tables(const SchemaUndo *undo)
+report_dropped_tables(const SchemaUndo *undo)
 {
 	foreach_ptr(const DroppedTable, dropped,
 				dropped_tables_list(get_namespace_name(undo->schema), NULL))
 	{
 		if (dropped->dropped_at > undo->selection.since)
-			ereport(WARNING,
+			ereport(NOTICE,
 					errmsg("omitting table \"%s\", which has been dropped since", dropped->name),
 					errhint("Its owner can bring it back with lake.undrop_table()."));
 	}
@@ -484,14 +484,12 @@ static List *
 plan_tables(SchemaUndo *undo)
 {
 	List	   *changed = NIL;
-	List	   *former_names = former_names_list(&undo->selection);
 
 	foreach_ptr(UndoneTable, table, undo->tables)
 	{
 		if (table->relation == NULL)
 			continue;
 		table->relation = change_open_checked_branch(table->outcome.relid);
-		swapped_table_check(table->relation, former_names, &undo->selection);
 		visit_table(undo, table, "planning", plan_table);
 		if (!table->has_changes)
 			continue;
@@ -524,13 +522,13 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 	progress_begin(undo->name, InvalidOid);
 	progress_phase("locking tables");
 	lock_tables(undo);
-	dropped_tables_check_omission(undo->schema, &undo->selection);
+	moved_tables_check(undo->schema, undo->relids, undo->repaired, &undo->selection);
 	changed = plan_tables(undo);
 	foreach_ptr(UndoneTable, table, changed)
 		visit_table(undo, table, psprintf("table %d of %d", foreach_current_index(table) + 1,
 										  list_length(changed)), apply_table);
 	warn_of_other_schemas(undo);
-	warn_of_dropped_tables(undo);
+	report_dropped_tables(undo);
 	foreach_ptr(const UndoneTable, table, changed)
 		sequences_cover_rows(table->outcome.relid, table->outcome.previous_id);
 	foreach_ptr(const UndoneTable, table, undo->tables)

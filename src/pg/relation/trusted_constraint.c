@@ -13,11 +13,7 @@
 #include "access/table.h"
 #include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
-#include "catalog/pg_partitioned_table.h"
 #include "nodes/makefuncs.h"
-#include "partitioning/partbounds.h"
-#include "partitioning/partdesc.h"
-#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
@@ -140,28 +136,6 @@ trusted_partition_qual(Oid relid)
 	foreach(cell, ancestors)
 		table_close(lfirst(cell), NoLock);
 	return qual;
-}
-
-bool
-trusted_is_lowest_range(Oid relid, Oid parent)
-{
-	Relation	rel;
-	PartitionDesc partitions;
-	bool		is_lowest;
-
-	/*
-	 * Loading a key with expressions would run the code of the parent's
-	 * owner.
-	 */
-	if (!heap_attisnull(system_cached_row(PARTRELID, parent), Anum_pg_partitioned_table_partexprs,
-						NULL) || !ConditionalLockRelationOid(parent, AccessShareLock))
-		return false;
-	rel = table_open(parent, NoLock);
-	partitions = RelationGetPartitionDesc(rel, false);
-	is_lowest = partitions->nparts > 1 && partitions->oids[0] == relid &&
-		partitions->boundinfo->strategy == PARTITION_STRATEGY_RANGE;
-	table_close(rel, AccessShareLock);
-	return is_lowest;
 }
 
 List *

@@ -46,12 +46,6 @@ extern Expr *trusted_partition_qual(Oid relid);
 extern List *trusted_bound(Relation rel, TrustedKind kind);
 
 /*
- * Is a partition the lowest of several ranges?  False if the key has an expression, or if we would
- * have to wait for the parent.
- */
-extern bool trusted_is_lowest_range(Oid relid, Oid parent);
-
-/*
  * Returns a palloc'd condition that is true for the rows that violate a constraint.
  * It refers to no virtual column.
  */

@@ -17,7 +17,6 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/namespace.h"
-#include "catalog/partition.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_enum.h"
@@ -36,7 +35,6 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
 #include "pg/ddl/ddl_event.h"
@@ -45,7 +43,6 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/managed_record.h"
 #include "pg/relation/replica.h"
-#include "pg/relation/trusted_constraint.h"
 #include "pg/table_syntax/before_drop.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -65,7 +62,6 @@ typedef struct SavedTable
 	CommandId	command;
 	SubTransactionId subtransaction;
 	DroppedTable table;			/* name is NULL if it cannot be undropped */
-	const char *server;
 	bool		is_committed;	/* did it have its committed columns? */
 	List	   *objects;		/* ObjectAddresses that the script names */
 	MemoryContextCallback callback;
@@ -200,12 +196,6 @@ before_drop_find_committed(Oid relid)
 	return as_committed(find_oldest(relid), before_drop_find(relid));
 }
 
-static const char *
-server_name(Oid relid)
-{
-	return GetForeignServer(GetForeignServerIdByRelId(relid))->servername;
-}
-
 static bool
 is_new_table(Oid relid)
 {
@@ -274,12 +264,6 @@ read_definition(void *arg)
 	saved->table.owner = relation_owner(saved->relid);
 	saved->table.schema = get_namespace_name(get_rel_namespace(saved->relid));
 	saved->table.name = get_rel_name(saved->relid);
-	saved->server = server_name(saved->relid);
-	if (get_rel_relispartition(saved->relid))
-	{
-		saved->table.parent = get_partition_parent(saved->relid, true);
-		saved->table.was_lowest = trusted_is_lowest_range(saved->relid, saved->table.parent);
-	}
 	foreach_ptr(const ObjectAddress, object, objects)
 		saved->objects = lappend_copy(saved->objects, *object);
 	saved->is_committed = !is_new_table(saved->relid) && (log == NULL || !log->link.is_evolved);
@@ -436,63 +420,6 @@ next_millisecond(void)
 	return lake_now_ms();
 }
 
-/*
- * Returns the committed definition of a table that this transaction has renamed and then dropped,
- * or NULL.  The record of the drop has only the last name.
- */
-static PastDefinition *
-find_renamed_and_dropped(const SavedTable *saved)
-{
-	List	   *options;
-	PastDefinition *past;
-
-	if (saved_uuid(saved) == NULL || saved->command != InvalidCommandId)
-		return NULL;
-	options = untransformRelOptions(saved->table.options);
-	foreach_ptr(const SavedTable, last, saved_tables)
-	{
-		if (last->relid != saved->relid || last->table.name == NULL)
-			continue;
-		if (strings_equal(ddl_get_option(options, "namespace"), last->table.schema) &&
-			strings_equal(ddl_get_option(options, "table"), last->table.name))
-			return NULL;
-		break;
-	}
-	if (!OidIsValid(dropped_table_owner(saved_uuid(saved))))
-		return NULL;
-	past = palloc(sizeof *past);
-	*past = (PastDefinition)
-	{
-		PG_INT64_MAX, -1, saved->table.owner, saved->table.options, saved->table.script
-	};
-	return past;
-}
-
-/* Returns the definition that a SavedTable stands for, if this transaction has replaced it. */
-static PastDefinition *
-find_replaced(const SavedTable *saved)
-{
-	if (saved != find_oldest(saved->relid))
-		return NULL;
-	return is_lake_foreign_table(saved->relid) ? before_drop_find_replaced(saved->relid) :
-		find_renamed_and_dropped(saved);
-}
-
-List *
-before_drop_list_replaced(void)
-{
-	List	   *replaced = NIL;
-
-	foreach_ptr(const SavedTable, saved, saved_tables)
-	{
-		PastDefinition *past = find_replaced(saved);
-
-		if (past != NULL && past->script != 0)
-			replaced = lappend(replaced, past);
-	}
-	return replaced;
-}
-
 void
 before_drop_record_replaced(int64 time_ms)
 {
@@ -500,24 +427,19 @@ before_drop_record_replaced(int64 time_ms)
 		return;
 	foreach_ptr(const SavedTable, saved, saved_tables)
 	{
-		bool		exists = is_lake_foreign_table(saved->relid);
 		PastDefinition *past;
 
-		if (saved != find_oldest(saved->relid))
+		if (!is_lake_foreign_table(saved->relid) || saved != find_oldest(saved->relid))
 			continue;
-		if (exists && saved_uuid(saved) != NULL && past_definitions_uuid(saved->relid) == NULL)
+		if (saved_uuid(saved) != NULL && past_definitions_uuid(saved->relid) == NULL)
 			past_definitions_forget(saved_uuid(saved));
 
 		/* A dump builds each definition in many steps. */
-		if (session_restores_dump() || (past = find_replaced(saved)) == NULL)
+		if (session_restores_dump() || (past = before_drop_find_replaced(saved->relid)) == NULL)
 			continue;
 		if (time_ms == 0)
 			time_ms = next_millisecond();
 		past->replaced_ms = time_ms;
-		if (exists)
-			past_definition_record(server_name(saved->relid), past_definitions_uuid(saved->relid),
-								   past);
-		else
-			past_definition_record(saved->server, saved_uuid(saved), past);
+		past_definition_record(saved->relid, past);
 	}
 }

@@ -41,10 +41,7 @@ extern void before_drop_note_undropped(Oid relid);
 /* Returns the committed definition of a table that this transaction has altered, or NULL. */
 extern PastDefinition *before_drop_find_replaced(Oid relid);
 
-/* Returns all of those that are known, including those of tables that it renamed and dropped. */
-extern List *before_drop_list_replaced(void);
-
-/* Stores them all in lake_private.past_definitions.  This is the argument of xact_init(). */
+/* Stores them all in lake_private.past_definitions.  For time_ms, see xact_init(). */
 extern void before_drop_record_replaced(int64 time_ms);
 
 #endif							/* LAKE_BEFORE_DROP_H */
