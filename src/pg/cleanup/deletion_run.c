@@ -836,7 +836,6 @@ process_groups(QueueRun *run, int64 max_files, int max_ms)
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
 	dropped_tables_prune();
-	past_places_prune();
 }
 
 DeletionCounts
@@ -863,6 +862,7 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms, int64 sl
 		run.counts.kept = Max(deletion_queue_count(server) - run.due, 0);
 	if (run.due > 0)
 		process_groups(&run, max_files, max_ms);
+	past_places_prune();
 	progress_end();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(run.context);
