@@ -66,8 +66,8 @@ typedef struct NotedPlace
 static dlist_head noted_places = DLIST_STATIC_INIT(noted_places);
 
 /*
- * Returns the options that name a foreign table's lake table, as one text.  Invalid options must not
- * prevent a DROP, so this does not parse them.
+ * Returns the options that name a foreign table's lake table, as one text.  Invalid options must
+ * not prevent a DROP, so this does not parse them.
  */
 static const char *
 name_lake_table(Oid relid)
@@ -183,7 +183,7 @@ note_place(Oid relid, bool sets_options)
 	MemoryContextSwitchTo(caller);
 }
 
-/* Notes that a relation is new.  Its catalog rows are not visible yet, but its creator has it open. */
+/* Notes that a relation is new.  Its catalog rows are not visible yet, but it is open. */
 static void
 note_creation(Oid relid)
 {
@@ -289,7 +289,7 @@ insert_row(const PastPlace *past)
 	table_close(rel, NoLock);
 }
 
-/* Has the restore of a dump created or attached a relation?  That only puts it where it has been. */
+/* Has the restore of a dump created or attached a relation?  That does not move it. */
 static bool
 is_restored(const Place *before)
 {

@@ -183,8 +183,8 @@ former_holder(const Moves *moves, const Place *now)
 }
 
 /*
- * Has a relation, or one of the parents that it had at the start, been moved in the selected period?
- * Only the selected role counts, unless by_any_role.
+ * Has a relation, or one of the parents that it had at the start, been moved in the selected
+ * period?  Only the selected role counts, unless by_any_role.
  */
 static bool
 is_moved(const Moves *moves, Oid relid, bool by_any_role)
