@@ -44,6 +44,7 @@
 #include "pg/cleanup/leftover_files.h"
 #include "pg/cleanup/needed_files.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/past_places.h"
 #include "pg/cleanup/queued_table.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
@@ -861,6 +862,7 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms, int64 sl
 		run.counts.kept = Max(deletion_queue_count(server) - run.due, 0);
 	if (run.due > 0)
 		process_groups(&run, max_files, max_ms);
+	past_places_prune();
 	progress_end();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(run.context);
