@@ -1,8 +1,4 @@
--- Foreign keys to a transparent table cover its cold rows.  PostgreSQL 19 cannot have them.
-SELECT :SERVER_VERSION_NUM >= 190000 AS is_refused \gset
-\if :is_refused
-\quit
-\endif
+-- Foreign keys to a transparent table cover its cold rows.
 \getenv srcdir PG_ABS_SRCDIR
 \set test transparent_referenced
 \set ECHO none
@@ -51,6 +47,25 @@ DELETE FROM posts WHERE id = 5;
 SELECT array_agg(id ORDER BY id) FROM posts;
 SELECT lake.stop_tiering('posts') >= 0;
 SELECT array_agg(id ORDER BY id) FROM ONLY posts;
+
+-- COPY, a deferred key, SET DEFAULT and keys of other types find a cold row too.
+CREATE TABLE names (code varchar(9), state state, id int PRIMARY KEY, at date, UNIQUE (state, code));
+INSERT INTO names SELECT 'n' || i, 'paid', i, ago(200) FROM generate_series(1, 9) i;
+SELECT FROM lake.mirror('names', 'transparent_referenced') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('names');
+CREATE TABLE uses (id bigint DEFAULT 9 REFERENCES names ON DELETE SET DEFAULT, code text, state state,
+  FOREIGN KEY (code, state) REFERENCES names (code, state) DEFERRABLE INITIALLY DEFERRED);
+COPY uses FROM stdin (FORMAT csv);
+1,n2,paid
+3,,
+\.
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+INSERT INTO uses VALUES (4, 'n5', 'paid');
+COMMIT;
+INSERT INTO uses VALUES (4, 'n6', 'new');
+DELETE FROM names WHERE id = 3;
+SELECT * FROM uses ORDER BY id;
+SELECT * FROM lake.tier_counts('names');
 
 -- Nothing may delete the rows behind the key's back.
 DELETE FROM events_lake WHERE id = 38;

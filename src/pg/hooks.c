@@ -56,6 +56,7 @@
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/expand_tables.h"
 #include "pg/mirror/transparent/recheck_node.h"
+#include "pg/mirror/transparent/reference_recall.h"
 #include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/whole_table.h"
@@ -83,7 +84,7 @@
 #include "pg/table_syntax/table_statements.h"
 #include "pg/transaction/key_lock.h"
 #include "pg/transaction/xact.h"
-#include "pg/util/compat.h"
+#include "pg/util/compat_heap.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/internal_query.h"
@@ -101,6 +102,7 @@ static ProcessUtility_hook_type next_process_utility;
 /* What was installed before us, or NULL */
 static shmem_request_hook_type next_shmem_request;
 static shmem_startup_hook_type next_shmem_startup;
+static ExecutorCheckPerms_hook_type next_check_permissions;
 static object_access_hook_type next_object_access;
 static build_simple_rel_hook_type next_relation_info;
 static get_relation_stats_hook_type next_relation_stats;
@@ -453,6 +455,15 @@ lake_executor_end(QueryDesc *query)
 	xact_end_statement();
 }
 
+static bool
+lake_check_permissions(COMPAT_CHECK_PERMS_PARAMETERS)
+{
+	if (next_check_permissions != NULL && !next_check_permissions(COMPAT_CHECK_PERMS_ARGUMENTS))
+		return false;
+	reference_recall_prepare(range_table);
+	return true;
+}
+
 /* The object access hook cannot tell which command drops an object. */
 static pg_noinline void
 run_next_utility(UtilityCall *call, bool is_read_only_tree)
@@ -617,6 +628,8 @@ hooks_install(void)
 	INSTALL_HOOK(ExecutorFinish_hook, lake_executor_finish, next_executor_finish,
 				 standard_ExecutorFinish);
 	INSTALL_HOOK(ExecutorEnd_hook, lake_executor_end, next_executor_end, standard_ExecutorEnd);
+	if (!COMPAT_CHECKS_REFERENCES_BY_QUERY)
+		INSTALL_HOOK(ExecutorCheckPerms_hook, lake_check_permissions, next_check_permissions, NULL);
 	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility,
 				 standard_ProcessUtility);
 	INSTALL_HOOK(object_access_hook, lake_object_access, next_object_access, NULL);

@@ -96,9 +96,7 @@ CREATE UNIQUE INDEX by_expression ON spanning_parent (at, (id + hit('unique_inde
   WHERE id > hit('unique_predicate');
 CREATE TABLE spanning_child (id int PRIMARY KEY, at date, parent dom CHECK (parent > hit('check')));
 CREATE INDEX ON spanning_child ((id + hit('index')));
--- PostgreSQL 19 cannot check a reference to a cold row.
-SELECT CASE WHEN :SERVER_VERSION_NUM < 190000 THEN 'spanning_parent' ELSE 'secured' END AS referenced \gset
-ALTER TABLE spanning_child ADD FOREIGN KEY (parent) REFERENCES :referenced ON DELETE CASCADE ON UPDATE CASCADE;
+ALTER TABLE spanning_child ADD FOREIGN KEY (parent) REFERENCES spanning_parent ON DELETE CASCADE ON UPDATE CASCADE;
 -- The queue stores the key, so its types must not bring their code to the queue's owner.
 CREATE TABLE typed (:columns, PRIMARY KEY (d, e, r, id), UNIQUE (o, a, p, id));
 -- A mirror cannot use this key, because its readers would run the functions of the operator class.
@@ -173,7 +171,7 @@ CREATE FUNCTION as_author(command text) RETURNS void SECURITY DEFINER LANGUAGE p
   AS 'BEGIN EXECUTE command; END';
 CALL add_rows('plain', 'late', 'keyless', 'secured', 'typed', 'graded', 'parted', 'tiered', 'unmirrored',
   'spanning', 'spanning_parent');
-INSERT INTO spanning_child SELECT id, at, id FROM :referenced;
+INSERT INTO spanning_child SELECT id, at, id FROM spanning_parent;
 SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part', 'lake_enums')$$ FROM generate_series(1, 3) \gexec
 INSERT INTO heap_part (id, at) VALUES (10000, current_date);
 INSERT INTO shared VALUES (1, '2000-01-01');

@@ -216,16 +216,12 @@ is(sql("SET ROLE tenant; ALTER TABLE tenant.t ALTER n TYPE bigint USING n * 100,
 	'... and the table can be altered, and is mirrored and transparent');
 
 # A foreign key that refers to a cold row is restored before that grant too.
-SKIP:
-{
-	skip 'PostgreSQL 19 cannot check a reference to a cold row', 1 if $node->pg_version >= 19;
-	$database = 'tenants';
-	sql('SET ROLE tenant; CREATE TABLE tenant.child (id int REFERENCES tenant.t); INSERT INTO tenant.child VALUES (1)');
-	sql($REFRESH);
-	complaints('pg_dump', '--no-sync', '-Fc', '-d', $node->connstr('tenants'), '-f', "$dir/child.dump");
-	new_database();
-	is(restore('child.dump'), '', 'a foreign key to a cold row is restored');
-}
+$database = 'tenants';
+sql('SET ROLE tenant; CREATE TABLE tenant.child (id int REFERENCES tenant.t); INSERT INTO tenant.child VALUES (1)');
+sql($REFRESH);
+complaints('pg_dump', '--no-sync', '-Fc', '-d', $node->connstr('tenants'), '-f', "$dir/child.dump");
+new_database();
+is(restore('child.dump'), '', 'a foreign key to a cold row is restored');
 
 # Without its boundary, the lake table with the cold row must be neither overlooked nor overwritten.
 new_database();

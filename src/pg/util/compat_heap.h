@@ -16,6 +16,15 @@
 /* PostgreSQL 19 checks most references of a foreign key without planning a query. */
 #define COMPAT_CHECKS_REFERENCES_BY_QUERY (PG_VERSION_NUM < 190000)
 
+/* The parameters of ExecutorCheckPerms_hook */
+#if PG_VERSION_NUM >= 160000
+#define COMPAT_CHECK_PERMS_PARAMETERS List *range_table, List *permissions, bool reports
+#define COMPAT_CHECK_PERMS_ARGUMENTS range_table, permissions, reports
+#else
+#define COMPAT_CHECK_PERMS_PARAMETERS List *range_table, bool reports
+#define COMPAT_CHECK_PERMS_ARGUMENTS range_table, reports
+#endif
+
 #if PG_VERSION_NUM >= 190000
 #define compat_begin_index_scan(rel, index, snapshot, keys) \
 	index_beginscan(rel, index, snapshot, NULL, keys, 0, SO_NONE)

@@ -139,11 +139,9 @@ class Storm:
             tables += PARTITIONS.format("account") + PARTITIONS.format("entry")
         databases.administer("lake", tables, (databases.HERE / "storm.sql").read_text("utf-8"),
                              *(new_account(number, f"p{number}") for number in range(PERMANENT)))
-        # PostgreSQL 19 cannot check a reference to a cold row.
         databases.administer("lake", """
             SELECT lake.set_tiering(lake.mirror(rel, 'hosted'), 'at', '1 day')
-            FROM unnest('{account, entry}'::regclass[]) rel
-            WHERE rel = 'entry'::regclass OR current_setting('server_version_num')::integer < 190000""",
+            FROM unnest('{account, entry}'::regclass[]) rel""",
                              "CALL lake.refresh_mirrors()")
 
     def repeat(self, action, name):

@@ -7,13 +7,14 @@ setup
 	SET client_min_messages = error;
 	CREATE TABLE t (id int PRIMARY KEY, at date, code text UNIQUE, n int);
 	INSERT INTO t VALUES (1, '2000-01-01', 'a', 0), (2, '2000-01-01', 'b', 0), (3, '2999-01-01', 'c', 0);
+	CREATE TABLE child (id int);
 	SELECT FROM lake.mirror('t', 'lake') m, lake.set_tiering(m, 'at', '1 day');
 }
 setup { CALL lake.refresh_mirrors(); }
 
 teardown
 {
-	DROP TABLE t, t_lake;
+	DROP TABLE child, t, t_lake;
 	DROP SERVER lake CASCADE;
 	DROP EXTENSION lakefdw;
 }
@@ -33,6 +34,7 @@ step a_insert		{ INSERT INTO t VALUES (5, '2001-01-01', 'e', 0); }
 step a_in_mirror	{ UPDATE t_lake SET n = n + 100 WHERE id = 1; }
 step a_erase		{ DELETE FROM t_lake WHERE id = 1; }
 step a_repack		{ CREATE TRIGGER repack_trigger AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger(); }
+step a_foreign_key	{ ALTER TABLE child ADD FOREIGN KEY (id) REFERENCES t; }
 step a_commit		{ COMMIT; }
 step a_abort		{ ROLLBACK; }
 step move			{ CALL lake.refresh_mirrors('t'); }
@@ -54,6 +56,7 @@ step b_skip			{ SELECT id FROM t ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED; }
 step b_reuse		{ INSERT INTO t VALUES (6, '2999-01-01', 'a', 0); }
 step b_repeat		{ INSERT INTO t VALUES (6, '2999-01-01', 'e', 0); }
 step b_in_mirror	{ UPDATE t_lake SET n = n + 100 WHERE id = 1 RETURNING n; }
+step b_refer		{ INSERT INTO child VALUES (1); }
 step b_commit		{ COMMIT; }
 
 # A second recall waits for the first, and then sees its outcome.
@@ -95,6 +98,11 @@ permutation a_begin a_delete b_reuse a_abort show
 
 # An older snapshot cannot repeat the key of a row that it has never seen.
 permutation b_snapshot a_insert move b_repeat b_commit
+
+# A reference waits for a recall, and sees its outcome.
+permutation a_foreign_key a_begin a_add b_refer a_commit
+permutation a_foreign_key a_begin a_delete b_refer a_commit
+permutation a_foreign_key a_begin a_delete b_refer a_abort
 
 # pg_repack would not see the recall.
 permutation a_repack b_add

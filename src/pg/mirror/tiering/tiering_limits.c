@@ -18,7 +18,7 @@
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/transparency.h"
-#include "pg/util/compat_heap.h"
+#include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
 
 /* Returns the foreign key that the user has declared, given one that the server has derived. */
@@ -47,10 +47,6 @@ reference_obstacle(const Mirror *mirror, Oid constraint)
 		return psprintf(_("Foreign key \"%s\" refers to rows that keep_lake would delete."), name);
 	if (declared_constraint(constraint)->confrelid != mirror->source)
 		return psprintf(_("Foreign key \"%s\" refers to one of its partitions."), name);
-	if (!COMPAT_CHECKS_REFERENCES_BY_QUERY)
-		return psprintf(
-						_("Foreign key \"%s\" refers to it, and this version of PostgreSQL would check that only against the hot rows."),
-						name);
 	return NULL;
 }
 
