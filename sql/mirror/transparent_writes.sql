@@ -240,6 +240,19 @@ UPDATE parted SET at = current_date WHERE id = 107 RETURNING id, tenant, amount,
 INSERT INTO parted_big VALUES (0, 0, '1999-01-01', 108) ON CONFLICT (id, at) DO UPDATE SET tenant = 2 RETURNING amount, tenant;
 SELECT count(*), sum(amount) FROM parted WHERE id > 100;
 
+-- Another engine's change of a recalled row stands, unless the row has also changed here or is recent.
+CREATE TABLE shared (id int PRIMARY KEY, at date, n int);
+INSERT INTO shared SELECT i, ago(i * 50), 0 FROM generate_series(1, 5) i;
+SELECT FROM lake.mirror('shared', 'transparent_writes') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('shared');
+SELECT FROM shared FOR KEY SHARE;
+UPDATE shared SET n = 1 WHERE id = 4;
+CREATE FOREIGN TABLE other_engine (id int, n int) SERVER transparent_writes OPTIONS ("table" 'shared_lake');
+DELETE FROM other_engine WHERE id = 2;
+UPDATE other_engine SET n = 7;
+CALL lake.refresh_mirrors('shared');
+SELECT id, shared.n, other_engine.n FROM shared FULL JOIN other_engine USING (id) ORDER BY id;
+
 -- keep_lake reaches a row that has been recalled, although there is no keep_local.
 SELECT FROM events WHERE id = 38 FOR UPDATE;
 SELECT FROM lake.set_tiering('events', keep_lake => '170 days');

@@ -32,6 +32,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/outdated_rows.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/summarize.h"
@@ -155,6 +156,8 @@ restore_version(Refresh *refresh)
 	mirror_writer_claim(mirror, relation);
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
+	if (version.match == VERSION_CHANGED)
+		outdated_rows_evict(mirror);
 
 	/*
 	 * A branch cannot return to the empty table.  Nor do we roll back the
