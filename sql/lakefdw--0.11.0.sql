@@ -1561,7 +1561,8 @@ COMMENT ON TABLE lake_private.key_summaries IS
 CREATE TABLE lake_private.cold_versions (
   target oid NOT NULL,
   generation bigint NOT NULL,
-  metadata_location text NOT NULL
+  metadata_location text NOT NULL,
+  violation text
 );
 COMMENT ON TABLE lake_private.cold_versions IS
   'internal: the last version of a mirror whose cold rows no other engine has changed';

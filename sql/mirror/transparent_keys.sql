@@ -244,5 +244,33 @@ SELECT count(*) FROM generate_series(1, 6000, 10) n WHERE has(md5(n::text)::uuid
 DROP TABLE many;
 SELECT count(*) FROM lake_private.key_summaries WHERE target = 'many_lake'::regclass;
 
+-- A table with duplicates or orphans among its cold rows does not become transparent.
+INSERT INTO tenants VALUES (7, 'seven');
+CREATE TABLE archive (id int PRIMARY KEY, at date, tenant int REFERENCES tenants);
+INSERT INTO archive VALUES (1, '2000-01-01', 1), (2, '2000-01-01', 7), (3, '2000-01-01', 1);
+SELECT FROM lake.mirror('archive', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days', transparent => false);
+CALL lake.refresh_mirrors('archive');
+INSERT INTO archive VALUES (1, '2999-01-01', 1);
+DELETE FROM tenants WHERE id = 7;
+SELECT FROM lake.set_tiering('archive', transparent => true);
+DELETE FROM archive_lake WHERE id = 1 AND at = '2000-01-01';
+SELECT FROM lake.set_tiering('archive', transparent => true);
+DELETE FROM archive_lake WHERE id = 2;
+SELECT FROM lake.set_tiering('archive', transparent => true);
+
+-- Those of a table that is transparent already are reported until they have been removed.
+CREATE VIEW reported AS SELECT substring(last_error FROM '^existing.*') FROM lake.mirrors WHERE source = 'archive'::regclass;
+CREATE FOREIGN TABLE other_engine (id int, at date, tenant int) SERVER transparent_keys OPTIONS ("table" 'archive_lake');
+INSERT INTO other_engine VALUES (1, '1999-01-01', 1), (4, '1999-01-01', 7);
+CALL lake.refresh_mirrors('archive');
+TABLE reported;
+SELECT id, at FROM archive ORDER BY 1, 2;
+DELETE FROM archive_lake WHERE id = 1 AND at = '1999-01-01';
+CALL lake.refresh_mirrors('archive');
+TABLE reported;
+DELETE FROM archive WHERE id = 4;
+CALL lake.refresh_mirrors('archive');
+TABLE reported;
+
 DROP SCHEMA transparent_keys, transparent_keys_twin CASCADE;
 DROP ROLE regress_transparent_keys;

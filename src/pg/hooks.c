@@ -51,9 +51,11 @@
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/set_tiering.h"
 #include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/transparent/expand_tables.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/transparent/reference_recall.h"
@@ -603,6 +605,7 @@ hooks_install(void)
 	};
 
 	replica_scan = mirror_scan;
+	tiering_verify_keys = cold_constraints_verify_keys;
 	mirror_hooks_install();
 	transparency_init();
 	hook_chain_init();

@@ -6,7 +6,8 @@
  * commit.  Instead, lake_private.cold_versions repeats the entry's metadata file, and the commits
  * through the mirror keep it in step.  If the two differ, someone else has committed.
  *
- * The record also has a generation, which changes whenever cold rows may have.
+ * The record also has a generation, which changes whenever cold rows may have, and the outcome of
+ * verifying the table's keys.  Only another engine's commit can add a violation.
  */
 #include "postgres.h"
 
@@ -31,6 +32,7 @@ enum
 	VERSION_TARGET,
 	VERSION_GENERATION,
 	VERSION_LOCATION,
+	VERSION_VIOLATION,
 	VERSION_COLUMNS
 };
 
@@ -39,6 +41,7 @@ typedef struct ColdVersion
 {
 	const char *location;		/* in the catalog, or NULL */
 	int64		generation;		/* 0 unless that location is recorded */
+	const char *violation;		/* see cold_version_violation() */
 	ItemPointerData tid;		/* of the record */
 } ColdVersion;
 
@@ -71,6 +74,8 @@ find_record(Oid target, const char *location, Snapshot snapshot)
 		if (!strings_equal(TextDatumGetCString(values[VERSION_LOCATION]), location))
 			continue;
 		version.generation = DatumGetInt64(values[VERSION_GENERATION]);
+		if (!nulls[VERSION_VIOLATION])
+			version.violation = TextDatumGetCString(values[VERSION_VIOLATION]);
 		version.tid = tuple->t_self;
 	}
 	systable_endscan(scan);
@@ -126,14 +131,15 @@ new_generation(void)
 }
 
 static void
-insert_record(Relation rel, Oid target, int64 generation, const char *location)
+insert_record(Relation rel, Oid target, const ColdVersion *version)
 {
 	Datum		values[VERSION_COLUMNS] = {
 		[VERSION_TARGET] = ObjectIdGetDatum(target),
-		[VERSION_GENERATION] = Int64GetDatum(generation),
-		[VERSION_LOCATION] = CStringGetTextDatum(location)
+		[VERSION_GENERATION] = Int64GetDatum(version->generation),
+		[VERSION_LOCATION] = CStringGetTextDatum(version->location),
+		[VERSION_VIOLATION] = version->violation == NULL ? 0 : CStringGetTextDatum(version->violation)
 	};
-	bool		nulls[VERSION_COLUMNS] = {0};
+	bool		nulls[VERSION_COLUMNS] = {[VERSION_VIOLATION] = version->violation == NULL};
 
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
 }
@@ -146,7 +152,7 @@ cold_version_record(Oid target)
 
 	cold_version_forget(target);
 	if (location != NULL)
-		insert_record(rel, target, new_generation(), location);
+		insert_record(rel, target, &(ColdVersion) {location, new_generation()});
 	table_close(rel, NoLock);
 	return location != NULL;
 }
@@ -165,16 +171,57 @@ cold_version_forget(Oid target)
 	table_close(rel, NoLock);
 }
 
+/* Stores a record that has been read and modified, unless another transaction is replacing it. */
+static void
+replace_record(Oid target, ColdVersion *version)
+{
+	Relation	rel = private_table_open("cold_versions", RowExclusiveLock);
+
+	if (extension_table_try_delete(rel, &version->tid))
+		insert_record(rel, target, version);
+	table_close(rel, NoLock);
+}
+
 void
 cold_version_advance(Oid target, const char *from, const char *to, bool changes_cold_rows)
 {
 	ColdVersion version = find_record(target, from, NULL);
-	Relation	rel;
 
 	if (version.generation == 0)
 		return;
-	rel = private_table_open("cold_versions", RowExclusiveLock);
-	if (extension_table_try_delete(rel, &version.tid))
-		insert_record(rel, target, changes_cold_rows ? new_generation() : version.generation, to);
-	table_close(rel, NoLock);
+	version.location = to;
+	if (changes_cold_rows)
+		version.generation = new_generation();
+	replace_record(target, &version);
+}
+
+const char *
+cold_version_violation(Oid target, Snapshot snapshot)
+{
+	Relation	rel = private_table_open("cold_versions", AccessShareLock);
+	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	const char *violation = NULL;
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		bool		is_null;
+		Datum		value = heap_getattr(tuple, VERSION_VIOLATION + 1, RelationGetDescr(rel), &is_null);
+
+		violation = is_null ? NULL : TextDatumGetCString(value);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return violation;
+}
+
+void
+cold_version_set_violation(Oid target, Snapshot snapshot, const char *violation)
+{
+	ColdVersion version = read_version(target, snapshot);
+
+	if (version.generation == 0 || strings_equal(version.violation, violation))
+		return;
+	version.violation = violation;
+	replace_record(target, &version);
 }

@@ -29,4 +29,13 @@ extern void cold_version_forget(Oid target);
 extern void cold_version_advance(Oid target, const char *from, const char *to,
 								 bool changes_cold_rows);
 
+/*
+ * Returns a message for a key or a foreign key that the table's rows violate, "" if they violate
+ * none, or NULL if the recorded version has not been verified.
+ */
+extern const char *cold_version_violation(Oid target, Snapshot snapshot);
+
+/* Stores such a message, or "", unless the version that the snapshot sees is unknown or replaced. */
+extern void cold_version_set_violation(Oid target, Snapshot snapshot, const char *violation);
+
 #endif							/* LAKE_COLD_VERSION_H */

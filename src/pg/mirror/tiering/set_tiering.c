@@ -49,6 +49,8 @@ enum
 /* With more entries, a list of their keys might not be hashed. */
 #define MAX_LISTED_ENTRIES 20000
 
+void		(*tiering_verify_keys) (Oid source);
+
 /* Raises an error unless a column of the source can be the mirror's tiering column. */
 static void
 check_column(const Mirror *mirror, const char *column)
@@ -405,6 +407,11 @@ store_policy(FunctionCallInfo fcinfo)
 
 	/* Only now is the source locked against getting a parent. */
 	transparency_check_parents(mirror->source);
+	if (mirror->is_transparent && !was_transparent && was_tiered)
+	{
+		CommandCounterIncrement();
+		tiering_verify_keys(mirror->source);
+	}
 	if (mirror->is_transparent && !was_transparent)
 		ereport(NOTICE,
 				errmsg("statements that might need cold rows of table \"%s\" will fail while the lake is unreachable",

@@ -6,6 +6,9 @@
 
 #include "pg/mirror/mirror.h"
 
+/* Raises an error if the rows of a table that has become transparent violate its keys */
+extern void (*tiering_verify_keys) (Oid source);
+
 /*
  * Checks a policy as lake.set_tiering() does, and puts it in *mirror without copying or storing
  * it.  Either interval may be NULL.  A NULL time zone stands for

@@ -4,6 +4,9 @@
  * The server verifies a constraint by scanning the heap.  Once the command has ended, a query on
  * the whole table repeats that.  The constraint is enforced for new rows by then, so none can slip
  * in.
+ *
+ * Existing keys can be violated too: by rows from a time when they covered only the heap, and by
+ * another engine's commit.  The worker looks for such rows once, and lake.mirrors reports them.
  */
 #include "postgres.h"
 
@@ -24,9 +27,13 @@
 #include "utils/memutils.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/empty_partition.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/cold_constraints.h"
@@ -34,6 +41,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/system_scan.h"
+#include "pg/util/try.h"
 
 typedef struct Verification
 {
@@ -200,7 +208,15 @@ is_new_index(Relation index, Snapshot before)
 		(old == NULL || !((Form_pg_index) GETSTRUCT(old))->indisvalid);
 }
 
-/* Verifies the unique indexes that are new since a snapshot.  May skip the copies of a parent's. */
+/* Is this a unique index that is new since a snapshot?  May skip the copy of a parent's. */
+static bool
+needs_verification(Relation index, Snapshot before, bool skips_inherited)
+{
+	return index->rd_index->indisunique && index->rd_rel->relam == BTREE_AM_OID &&
+		!(skips_inherited && index->rd_rel->relispartition) && is_new_index(index, before);
+}
+
+/* Verifies those indexes of a table. */
 static void
 verify_indexes(const Verification *self, Snapshot before, bool skips_inherited)
 {
@@ -208,8 +224,7 @@ verify_indexes(const Verification *self, Snapshot before, bool skips_inherited)
 	{
 		Relation	index = index_open(oid, AccessShareLock);
 
-		if (index->rd_index->indisunique && index->rd_rel->relam == BTREE_AM_OID &&
-			!(skips_inherited && index->rd_rel->relispartition) && is_new_index(index, before))
+		if (needs_verification(index, before, skips_inherited))
 			verify_index(self, index);
 		index_close(index, AccessShareLock);
 	}
@@ -288,12 +303,9 @@ mirror_to_verify(Oid relid)
 	return mirror;
 }
 
-/*
- * Verifies the foreign keys that other tables have gained on a table since a snapshot.  ALTER
- * COLUMN TYPE creates those again, and the command does not report their tables.
- */
-static void
-verify_referrers(Oid relid, Snapshot before)
+/* Returns the OIDs of the foreign keys that refer to a table. */
+static List *
+referring_constraints(Oid relid)
 {
 	SysScanDesc scan = system_scan(TriggerRelationId, TriggerRelidNameIndexId,
 								   Anum_pg_trigger_tgrelid, relid, NULL);
@@ -307,7 +319,17 @@ verify_referrers(Oid relid, Snapshot before)
 		if (RI_FKey_trigger_type(trigger->tgfoid) == RI_TRIGGER_PK)
 			constraints = list_append_unique_oid(constraints, trigger->tgconstraint);
 	}
-	foreach_oid(oid, constraints)
+	return constraints;
+}
+
+/*
+ * Verifies the foreign keys that other tables have gained on a table since a snapshot.  ALTER
+ * COLUMN TYPE creates those again, and the command does not report their tables.
+ */
+static void
+verify_referrers(Oid relid, Snapshot before)
+{
+	foreach_oid(oid, referring_constraints(relid))
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(system_cached_row(CONSTROID, oid));
 
@@ -340,7 +362,146 @@ new_constraints(Oid relid, Snapshot before)
 	return constraints;
 }
 
+/* ---- all keys ---- */
+
+/* One unique index or foreign key of a table that has been tiered for some time */
+typedef struct ExistingKey
+{
+	const Verification *table;
+	Relation	index;
+	Form_pg_constraint reference;	/* if index is NULL */
+} ExistingKey;
+
+/* lake_try callback: verifies the ExistingKey arg. */
+static void
+verify_existing_key(void *arg)
+{
+	const ExistingKey *key = arg;
+
+	if (key->index != NULL)
+		verify_index(key->table, key->index);
+	else
+		verify_reference(key->reference);
+}
+
+/*
+ * Returns the error for rows that violate a key, or NULL.  A key is passed over if that takes
+ * privileges which the user lacks, or a function which the worker must not run.
+ */
+static ErrorData *
+find_violation(ExistingKey key)
+{
+	ErrorData  *error = lake_try(verify_existing_key, &key);
+
+	if (error == NULL || error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
+		return NULL;
+	if (error->sqlerrcode != ERRCODE_UNIQUE_VIOLATION &&
+		error->sqlerrcode != ERRCODE_FOREIGN_KEY_VIOLATION)
+		ReThrowError(error);
+	error->message = psprintf(_("existing rows of table \"%s\" violate constraint \"%s\""),
+							  error->table_name, error->constraint_name);
+	return error;
+}
+
+/* Likewise, for the first unique index that has duplicates, in a source or its partitions. */
+static ErrorData *
+find_duplicate(const Mirror *mirror)
+{
+	Verification self = {mirror, table_open(mirror->source, AccessShareLock)};
+	ErrorData  *error = NULL;
+
+	foreach_oid(relid, mirror_source_tables(mirror->source, AccessShareLock))
+	{
+		self.rel = table_open(relid, NoLock);
+		foreach_oid(oid, RelationGetIndexList(self.rel))
+		{
+			Relation	index = index_open(oid, AccessShareLock);
+
+			if (error == NULL && needs_verification(index, NULL, true))
+				error = find_violation((ExistingKey) {&self, index});
+			index_close(index, AccessShareLock);
+		}
+		table_close(self.rel, NoLock);
+	}
+	table_close(self.source, NoLock);
+	return error;
+}
+
+/* Likewise, for the foreign keys from and to a source.  A policy could hide a referenced row. */
+static ErrorData *
+find_orphan(const Mirror *mirror)
+{
+	List	   *constraints = referring_constraints(mirror->source);
+	Relation	source = table_open(mirror->source, AccessShareLock);
+
+	foreach_node(ForeignKeyCacheInfo, key, RelationGetFKeyList(source))
+		constraints = list_append_unique_oid(constraints, key->conoid);
+	table_close(source, NoLock);
+	foreach_oid(oid, constraints)
+	{
+		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(system_cached_row(CONSTROID, oid));
+		ErrorData  *error;
+
+		if (!form->convalidated || OidIsValid(form->conparentid) ||
+			check_enable_rls(form->confrelid, InvalidOid, true) == RLS_ENABLED)
+			continue;
+		error = find_violation((ExistingKey) {.reference = form});
+		if (error != NULL)
+			return error;
+	}
+	return NULL;
+}
+
+/* Likewise, for all keys of a transparent table. */
+static ErrorData *
+find_any_violation(Oid source)
+{
+	const Mirror *mirror = mirror_to_verify(source);
+	ErrorData  *error;
+
+	if (mirror == NULL)
+		return NULL;
+	error = find_duplicate(mirror);
+	return error != NULL ? error : find_orphan(mirror);
+}
+
 /* ---- entry points ---- */
+
+void
+cold_constraints_verify_keys(Oid source)
+{
+	const ErrorData *error = find_any_violation(source);
+
+	if (error != NULL)
+		ereport(ERROR,
+				errcode(error->sqlerrcode),
+				errmsg_internal("%s", error->message),
+				error->detail != NULL ? errdetail_internal("%s", error->detail) : 0,
+				errhint("Delete or change those rows first: cold ones in the mirror, and hot ones in the table."));
+}
+
+void
+cold_constraints_record_violation(Oid target, bool repeats)
+{
+	const Mirror *mirror = mirror_get(target);
+	const char *known = cold_version_violation(target, NULL);
+	Snapshot	snapshot;
+
+	if (mirror == NULL || !mirror_is_transparent(mirror) ||
+		(known != NULL && (known[0] == '\0' || !repeats)))
+		return;
+	mirror = refresh_lock(target);
+	snapshot = RegisterSnapshot(GetLatestSnapshot());
+	if (mirror != NULL && cold_version_is_known(target, snapshot))
+	{
+		SavedIdentity caller = mirror_become_owner(mirror);
+		const ErrorData *error = find_any_violation(mirror->source);
+
+		identity_restore(&caller);
+		cold_version_set_violation(target, snapshot, error == NULL ? "" : error_text(error));
+	}
+	UnregisterSnapshot(snapshot);
+}
 
 void
 cold_constraints_verify(Oid relid, Snapshot before)

@@ -15,6 +15,15 @@
  */
 extern void cold_constraints_verify(Oid relid, Snapshot before);
 
+/* Raises 23505 or 23503 if the rows of a transparent table violate a key or a foreign key. */
+extern void cold_constraints_verify_keys(Oid source);
+
+/*
+ * Looks for such rows in the source of a mirror, unless that has been done, and stores the outcome
+ * for cold_version_violation().  With "repeats", looks again if there were any.
+ */
+extern void cold_constraints_record_violation(Oid target, bool repeats);
+
 /* Verifies the constraints of a domain on the columns of a relation, if that is transparent. */
 extern void cold_constraints_verify_domain(Oid relid, Oid domain);
 

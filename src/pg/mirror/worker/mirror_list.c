@@ -14,6 +14,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
+#include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/relation/privilege.h"
@@ -84,6 +85,18 @@ describe_feed(const Mirror *mirror, SourceFeed feed)
 	return NULL;
 }
 
+/* Returns the key that the rows of a transparent table violate, or NULL. */
+static const char *
+describe_violation(const Mirror *mirror)
+{
+	const char *violation = cold_version_violation(mirror->target, GetActiveSnapshot());
+
+	if (violation == NULL || violation[0] == '\0')
+		return NULL;
+	return psprintf("%s  Delete or change such rows, and then call lake.refresh_mirrors().",
+					violation);
+}
+
 /* Returns the column "state" of the view.  obstacle is the result of find_obstacle(). */
 static const char *
 state_name(const MirrorStatus *status, bool is_damaged, FeedState feed, const char *obstacle)
@@ -135,6 +148,9 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 		[LIST_LAG] = lag.isnull,
 		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values
 	};
+
+	if (error == NULL)
+		error = describe_violation(&status->mirror);
 
 	/* An error can contain any value of the source. */
 	if (error == NULL || !sees_values)

@@ -42,6 +42,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
+#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/worker/refresh_mirrors.h"
 #include "pg/pending/open_ahead.h"
 #include "pg/stats/progress.h"
@@ -358,6 +359,19 @@ evict_batch(void *arg)
 		pass->has_more = eviction_step(mirror->target, is_worker(pass));
 }
 
+/* Step that verifies the keys of pass->current, if that is due.  arg is the MirrorPass. */
+static void
+verify_keys(void *arg)
+{
+	MirrorPass *pass = arg;
+	Oid			target = pass->current->mirror->target;
+
+	restore_lock_timeout(pass);
+	LockRelationOid(target, AccessShareLock);
+	if (relation_owner(target) == GetUserId())
+		cold_constraints_record_violation(target, !is_worker(pass));
+}
+
 /* ---- passes ---- */
 
 /*
@@ -504,6 +518,8 @@ run_tiering(MirrorPass *pass, MirrorJob *job)
 		pass->has_more = false;
 		job->error = run_step(pass, job, TIERING_PATIENCE, evict_batch, pass);
 	} while (job->error == NULL && pass->has_more && GetCurrentTimestamp() < pass->tiering_end);
+	if (job->error == NULL && job->mirror->is_transparent)
+		job->error = run_step(pass, job, MAX_PATIENCE, verify_keys, pass);
 	set_current(pass, NULL);
 	if (job->error != NULL)
 		record_tiering_error(job);
