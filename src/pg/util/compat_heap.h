@@ -49,6 +49,33 @@ compat_index_new_row(ResultRelInfo *table, TupleTableSlot *row, EState *estate)
 #endif
 }
 
+/*
+ * Replaces a locked tuple by a copy, which the slot then holds.  Returns whether that needs index
+ * entries.
+ */
+static inline bool
+compat_renew_row(Relation rel, TupleTableSlot *row, CommandId command)
+{
+	ItemPointerData tid = row->tts_tid;
+	TM_FailureData failure;
+	LockTupleMode mode;
+#if PG_VERSION_NUM >= 160000
+	TU_UpdateIndexes indexes;
+#else
+	bool		indexes;
+#endif
+
+	ExecMaterializeSlot(row);
+	if (table_tuple_update(rel, &tid, row, command,
+#if PG_VERSION_NUM >= 190000
+						   0,
+#endif
+						   InvalidSnapshot, InvalidSnapshot, true, &failure, &mode,
+						   &indexes) != TM_Ok)
+		elog(ERROR, "could not update a locked row");
+	return indexes != 0;
+}
+
 /* Renamed in PostgreSQL 16 */
 #if PG_VERSION_NUM < 160000
 #define RelationSetNewRelfilenumber RelationSetNewRelfilenode

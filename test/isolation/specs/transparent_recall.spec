@@ -26,6 +26,8 @@ step a_begin		{ BEGIN; }
 step a_serializable	{ BEGIN ISOLATION LEVEL SERIALIZABLE; }
 step a_add			{ UPDATE t SET n = n + 1 WHERE id = 1; }
 step a_add_to_hot	{ UPDATE t SET n = n + 1 WHERE id = 3; }
+step a_recode		{ UPDATE t SET code = 'y' WHERE id = 1; }
+step a_exceed		{ UPDATE t SET n = 5 WHERE id = 1; }
 step a_read			{ SELECT n FROM t WHERE id = 2; }
 step a_lock			{ SELECT n FROM t WHERE id = 1 FOR UPDATE; }
 step a_delete		{ DELETE FROM t WHERE id = 1; }
@@ -51,6 +53,7 @@ step b_add			{ UPDATE t SET n = n + 10 WHERE id = 1 RETURNING n; }
 step b_add_other	{ UPDATE t SET n = n + 10 WHERE id = 2 RETURNING n; }
 step b_read			{ SELECT sum(n) FROM t WHERE id IN (1, 3); }
 step b_upsert		{ INSERT INTO t VALUES (1, '2999-01-01', 'z', 7) ON CONFLICT (id) DO UPDATE SET n = t.n + 10 RETURNING code, n; }
+step b_late		{ WITH w AS (SELECT 1 AS id WHERE random() < 2) UPDATE t SET n = n + 10 FROM w WHERE t.id = w.id AND n < 5 RETURNING code, n; }
 step b_nowait		{ SELECT id FROM t WHERE id = 1 FOR UPDATE NOWAIT; }
 step b_skip			{ SELECT id FROM t ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED; }
 step b_reuse		{ INSERT INTO t VALUES (6, '2999-01-01', 'a', 0); }
@@ -76,6 +79,14 @@ permutation hold pause_before b_add a_in_mirror release show
 
 # An old row that a statement has found hot is not evicted under it.
 permutation a_lock hold pause_after b_add move counts release show
+
+# A statement that cannot start again takes the latest version of a row that another has recalled.
+permutation a_begin a_add b_late a_commit move show
+permutation a_begin a_add a_recode b_late a_commit move show
+permutation a_begin a_exceed b_late a_commit show
+permutation a_begin a_delete b_late a_commit show
+permutation hold pause_before b_late a_add move counts release move show
+permutation a_lock hold pause_before b_late move counts release show
 
 # A single snapshot sees its own recall, and fails if another transaction has moved the row.
 permutation b_snapshot a_add move b_add_other b_commit show

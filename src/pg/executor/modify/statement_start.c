@@ -211,6 +211,18 @@ statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start, Pre
 }
 
 bool
+statement_can_restart(const QueryDesc *query)
+{
+	return !shares_snapshot(query);
+}
+
+bool
+statement_is_outdated(const QueryDesc *query)
+{
+	return is_outdated(query->snapshot);
+}
+
+bool
 statement_push_snapshot(const QueryDesc *query)
 {
 	if (!may_lock(query) || query->snapshot == NULL || !ActiveSnapshotSet() ||

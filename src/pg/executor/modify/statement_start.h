@@ -17,6 +17,12 @@ typedef bool (*PrepareRows) (QueryDesc *query);
 extern void statement_start(QueryDesc *query, int eflags, ExecutorStart_hook_type start,
 							PrepareRows prepare);
 
+/* May a PrepareRows function return false for this query, without causing 40001? */
+extern bool statement_can_restart(const QueryDesc *query);
+
+/* Has any transaction ended since the query's snapshot? */
+extern bool statement_is_outdated(const QueryDesc *query);
+
 /*
  * Makes query->snapshot the active one, which STABLE functions use, if statement_start() may have
  * replaced it.  Returns true if the caller must pop it.

@@ -9,7 +9,8 @@
  * then waits for the statements that are running, since their snapshots may not show that.
  *
  * 2. Any later statement finds such a row among the old ones if it needs it.  It then keeps
- * evictions out until it ends.  Statements on recent rows therefore never wait for an eviction.
+ * evictions out until it ends.  Statements on recent rows therefore never wait for an eviction,
+ * unless they could not start again by the time they know their rows (run_checks.c).
  *
  * 3. A recall and a change of the lake's rows exclude each other until they commit.  Otherwise the
  * source could get a version of a row that the lake no longer has.

@@ -25,6 +25,7 @@
 #include "pg/mirror/tiering/tuple_life.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/util/compat_heap.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
 /* A table that stores rows of the source */
@@ -570,7 +571,7 @@ check_not_repacked(Relation rel)
  * INSERT.  The table's other triggers are hidden from it.
  */
 static void
-recheck_indexes(HotTable *table, List *indexes)
+recheck_indexes(HotTable *table, TupleTableSlot *row, List *indexes)
 {
 	ResultRelInfo info = *table->leaf->info;
 	TriggerDesc triggers = {
@@ -585,8 +586,18 @@ recheck_indexes(HotTable *table, List *indexes)
 	}
 	info.ri_TrigDesc = &triggers;
 	AfterTriggerBeginQuery();
-	ExecARInsertTriggers(table->estate, &info, table->leaf->row, indexes, NULL);
+	ExecARInsertTriggers(table->estate, &info, row, indexes, NULL);
 	AfterTriggerEndQuery(table->estate);
+}
+
+/* Indexes a tuple that has been added to the current leaf. */
+static void
+index_tuple(HotTable *table, TupleTableSlot *row)
+{
+	List	   *deferrable = compat_index_new_row(table->leaf->info, row, table->estate);
+
+	if (deferrable != NIL)
+		recheck_indexes(table, row, deferrable);
 }
 
 void
@@ -596,15 +607,66 @@ hot_table_insert(HotTable *table, CommandId command)
 	Relation	rel = leaf->info->ri_RelationDesc;
 	TupleDesc	desc = RelationGetDescr(rel);
 	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
-	List	   *deferrable;
 
 	check_not_repacked(rel);
 	for (int i = 0; i < desc->natts; i++)
 		leaf->row->tts_isnull[i] |= compat_is_virtual_generated(TupleDescAttr(desc, i));
 	table_tuple_insert(rel, leaf->row, command, TABLE_INSERT_NO_LOGICAL, NULL);
-	deferrable = compat_index_new_row(leaf->info, leaf->row, table->estate);
-	if (deferrable != NIL)
-		recheck_indexes(table, deferrable);
+	index_tuple(table, leaf->row);
 	touch_tuple(table, &leaf->row->tts_tid);
 	MemoryContextSwitchTo(caller);
+}
+
+/* Replaces the last version of a tuple by a copy.  Returns false if it has left the partition. */
+static bool
+renew_tuple(HotTable *table, ItemPointerData tid, CommandId command, LockWaitPolicy policy)
+{
+	Relation	rel = table->leaf->info->ri_RelationDesc;
+	TupleTableSlot *row = table->leaf->found;
+	TM_FailureData failure;
+	TM_Result	result = table_tuple_lock(rel, &tid, table->snapshot, row, command,
+										  LockTupleNoKeyExclusive, policy,
+										  TUPLE_LOCK_FLAG_FIND_LAST_VERSION, &failure);
+
+	if (result != TM_Ok)
+		return result != TM_Updated;
+
+	/* Subscribers get this as an update that changes nothing. */
+	CheckCmdReplicaIdentity(rel, CMD_UPDATE);
+	if (compat_renew_row(rel, row, command))
+		index_tuple(table, row);
+	touch_tuple(table, &row->tts_tid);
+	return true;
+}
+
+bool
+hot_table_renew(HotTable *table, CommandId command, LockWaitPolicy policy)
+{
+	const HotLeaf *leaf = table->leaf;
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
+	bool		is_possible = !leaf->is_rewritten;
+	List	   *versions = NIL;
+	IndexEntry	entry;
+	IndexScanDesc scan;
+
+	form_entry(table, leaf->row, leaf->key_index, &entry);
+	scan = begin_search(table, &entry, SnapshotAny);
+	while (index_getnext_slot(scan, ForwardScanDirection, leaf->found))
+	{
+		TransactionId inserter = InvalidTransactionId;
+
+		if (time_of(table, leaf->found) != hot_table_time(table) ||
+			examine_version(table, leaf->found, &inserter) != ROW_HAS_MOVED)
+			continue;
+
+		/* No inserter is reported for a visible tuple that has been evicted. */
+		is_possible &= TransactionIdIsValid(inserter);
+		versions = lappend_copy(versions, leaf->found->tts_tid);
+	}
+	index_endscan(scan);
+	foreach_ptr(ItemPointerData, tid, versions)
+		is_possible = is_possible && renew_tuple(table, *tid, command, policy);
+	ExecClearTuple(leaf->found);
+	MemoryContextSwitchTo(caller);
+	return is_possible;
 }

@@ -5,6 +5,7 @@
 #define LAKE_HOT_TABLE_H
 
 #include "executor/tuptable.h"
+#include "nodes/lockoptions.h"
 
 #include "pg/mirror/boundary.h"
 
@@ -61,6 +62,13 @@ extern void hot_table_check_index(HotTable *table, Oid index);
  * 23505 if it collides with another row.
  */
 extern void hot_table_insert(HotTable *table, CommandId command);
+
+/*
+ * Makes the latest version of the current row visible to a command, if another transaction has
+ * recalled it since the snapshot.  Locks it under a policy, and passes over one that is deleted or
+ * skipped.  Returns false if that is not how the row has moved.
+ */
+extern bool hot_table_renew(HotTable *table, CommandId command, LockWaitPolicy policy);
 
 /*
  * Passes the old rows that this transaction has deleted or updated before the snapshot to a

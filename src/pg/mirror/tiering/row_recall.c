@@ -14,6 +14,10 @@
  *
  * 4. A DELETE or a locking clause runs no index expression on a heap table.  So those of a recall
  * never get more privileges than the table's owner has.
+ *
+ * 5. A statement that cannot start again could not see a row that another transaction has recalled
+ * since its snapshot.  In READ COMMITTED it gets a copy of the latest version, as after any
+ * concurrent update.
  */
 #include "postgres.h"
 
@@ -44,6 +48,7 @@ struct RowRecall
 	LockWaitPolicy policy;
 	HotTable   *table;
 	bool		may_insert;		/* see prepare_insertions() */
+	bool		renews_rows;	/* see invariant 5 */
 	bool		is_outdated;
 	Tuplesortstate *postponed;	/* NULL if there are no such rows */
 	int64		postponed_count;
@@ -68,6 +73,12 @@ row_recall_begin(WriteStatement *statement, const Mirror *mirror, Snapshot snaps
 	recall->table = hot_table_open(mirror, snapshot);
 	MemoryContextSwitchTo(caller);
 	return recall;
+}
+
+void
+row_recall_keep_snapshot(RowRecall *recall)
+{
+	recall->renews_rows = !IsolationUsesXactSnapshot();
 }
 
 /* Raises 55P03 for NOWAIT, and otherwise returns whether the statement waits for a row. */
@@ -167,7 +178,9 @@ recall_current_row(RowRecall *recall)
 		TransactionId holder = InvalidTransactionId;
 		RowPlace	place = try_insert(recall, &holder);
 
-		recall->is_outdated |= place == ROW_HAS_MOVED;
+		if (place == ROW_HAS_MOVED)
+			recall->is_outdated |= !recall->renews_rows ||
+				!hot_table_renew(recall->table, recall->statement->recall_command, recall->policy);
 		if (place != ROW_IS_BUSY || !may_wait(recall))
 			return place == ROW_IS_COLD;
 		XactLockTableWait(holder, NULL, NULL, XLTW_None);
@@ -184,7 +197,7 @@ needs_recall(RowRecall *recall, Datum row)
 	ExecStoreHeapTupleDatum(row, hot_table_slot(recall->table));
 	hot_table_route(recall->table);
 	place = hot_table_find(recall->table, &holder);
-	recall->is_outdated |= place == ROW_HAS_MOVED;
+	recall->is_outdated |= place == ROW_HAS_MOVED && !recall->renews_rows;
 	return !recall->is_outdated && place != ROW_IS_HOT;
 }
 

@@ -19,6 +19,12 @@ extern RowRecall *row_recall_begin(WriteStatement *statement, const Mirror *mirr
 								   Snapshot snapshot, LockWaitPolicy policy);
 
 /*
+ * Says that the statement cannot get a new snapshot.  In READ COMMITTED, another transaction's
+ * recall then does not make this one outdated.
+ */
+extern void row_recall_keep_snapshot(RowRecall *recall);
+
+/*
  * Recalls a row, which is a value of the source's row type, unless it is hot or is skipped.
  * Returns whether it has been inserted.  Raises 55P03 for LockWaitError, 54000 beyond
  * lakefdw.max_recalled_rows, and the errors of hot_table.h.

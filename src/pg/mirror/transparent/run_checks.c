@@ -9,6 +9,7 @@
 #include "utils/builtins.h"
 #include "utils/portal.h"
 
+#include "pg/executor/modify/statement_start.h"
 #include "pg/mirror/tiering/row_recall.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/kept_references.h"
@@ -77,6 +78,7 @@ is_late(const char *name)
 typedef struct CheckRun
 {
 	QueryDesc  *query;
+	bool		is_late;
 	int64		recalled;		/* by the last ROWS_CHECK and its reserve */
 	bool		has_found_rows;
 	bool		needs_reserve;	/* has that check run out of rows? */
@@ -88,11 +90,15 @@ begin_recall(const CheckRun *run, TupleTableSlot *row)
 {
 	WriteStatement *statement = write_statement_of(run->query);
 	const Mirror *mirror = transparent_mirror(DatumGetObjectId(row->tts_values[CHECK_SOURCE]));
+	RowRecall  *recall;
 
 	if (statement == NULL || mirror == NULL)
 		elog(ERROR, "statement cannot recall rows");
-	return row_recall_begin(statement, mirror, run->query->snapshot,
-							DatumGetInt32(row->tts_values[CHECK_WAIT_POLICY]));
+	recall = row_recall_begin(statement, mirror, run->query->snapshot,
+							  DatumGetInt32(row->tts_values[CHECK_WAIT_POLICY]));
+	if (run->is_late || !statement_can_restart(run->query))
+		row_recall_keep_snapshot(recall);
+	return recall;
 }
 
 /*
@@ -175,7 +181,7 @@ see_new_pages(PlanState *node, void *arg)
 static bool
 run_checks(QueryDesc *query, bool late)
 {
-	CheckRun	run = {.query = query};
+	CheckRun	run = {.query = query, .is_late = late};
 
 	foreach_ptr(PlanState, subplan, query->estate->es_subplanstates)
 	{
@@ -208,11 +214,41 @@ disarm_checks(QueryDesc *query)
 	}
 }
 
+static bool
+has_late_check_of_rows(const QueryDesc *query)
+{
+	foreach_ptr(const Plan, subplan, query->plannedstmt->subplans)
+	{
+		const char *name = check_name(subplan);
+
+		if (name != NULL && strstr(name, LATE_SUFFIX) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Keeps evictions away from a statement with a late check, which would learn of them too late.
+ * Returns false if the statement needs a new snapshot, because one may have ended just now.
+ */
+static bool
+exclude_evictions(const QueryDesc *query)
+{
+	WriteStatement *statement = write_statement_of(query);
+
+	if (statement == NULL || statement->pinned != NIL || !has_late_check_of_rows(query) ||
+		!statement_can_restart(query))
+		return true;
+	foreach_oid(target, statement->announced)
+		write_statement_pin(statement, mirror_get(target));
+	return !statement_is_outdated(query);
+}
+
 bool
 write_checks_start(QueryDesc *query)
 {
 	disarm_checks(query);
-	return run_checks(query, false);
+	return exclude_evictions(query) && run_checks(query, false);
 }
 
 void

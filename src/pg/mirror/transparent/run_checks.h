@@ -38,8 +38,9 @@ enum
 extern bool write_checks_start(QueryDesc *query);
 
 /*
- * Runs the other checks, before the plan's first row.  Raises 40001 where write_checks_start()
- * would return false, and 0A000 for WHERE CURRENT OF a cursor that could be on a cold row.
+ * Runs the other checks, before the plan's first row.  Raises 40001 if a row has changed in the
+ * lake, or has moved at a higher isolation level, and 0A000 for WHERE CURRENT OF a cursor that
+ * could be on a cold row.
  */
 extern void write_checks_finish(QueryDesc *query);
 
