@@ -142,7 +142,7 @@ CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") 
 COMMENT ON FUNCTION lake_private.key_boundary IS
   'internal: like tiering_boundary, but returns -infinity if no old row has a key';
 
-CREATE FUNCTION lake_private.recall_conflicts(internal, "any") RETURNS boolean
+CREATE FUNCTION lake_private.recall_conflicts(internal, "any", oid, boolean) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake_private.recall_conflicts IS
   'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';

@@ -244,6 +244,30 @@ SELECT count(*) FROM generate_series(1, 6000, 10) n WHERE has(md5(n::text)::uuid
 DROP TABLE many;
 SELECT count(*) FROM lake_private.key_summaries WHERE target = 'many_lake'::regclass;
 
+-- ON CONFLICT finds a cold row by the index of one partition, whose columns are in another order.
+CREATE TABLE visits (id int, at date, code text, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+CREATE TABLE visits_all (code text UNIQUE, at date NOT NULL, id int NOT NULL);
+ALTER TABLE visits ATTACH PARTITION visits_all FOR VALUES FROM ('1990-01-01') TO (MAXVALUE);
+INSERT INTO visits SELECT i, '2000-01-01'::date + i % 2, 'v' || i FROM generate_series(1, 3000) i;
+SELECT FROM lake.mirror('visits', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('visits');
+INSERT INTO visits VALUES (0, '2999-01-01', 'v1'), (0, '2999-01-01', 'v0') ON CONFLICT DO NOTHING RETURNING code;
+SELECT * FROM lake.tier_counts('visits');
+
+-- A bulk upsert reads the lake once for a batch, and recalls only the rows that it collides with.
+CREATE TABLE stock (shelf int, item int, at date DEFAULT '2000-01-01', code text, n serial, PRIMARY KEY (shelf, item));
+CREATE UNIQUE INDEX ON stock (lower(code));
+INSERT INTO stock (shelf, item, code) SELECT i / 50, i % 50, 'S' || i FROM generate_series(0, 2999) i;
+SELECT FROM lake.mirror('stock', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('stock');
+BEGIN;
+SET LOCAL work_mem = '64kB';
+INSERT INTO stock (shelf, item, code) SELECT i / 50, i % 50, 's' || i FROM generate_series(0, 3999, 3) i
+ON CONFLICT (shelf, item) DO UPDATE SET n = -1;
+SELECT count(*) FILTER (WHERE n = -1), count(*), (SELECT cold_rows FROM lake.tier_counts('stock')) FROM stock;
+SELECT pg_stat_get_xact_numscans('stock_lake'::regclass) < 100;
+ROLLBACK;
+
 -- A table with duplicates or orphans among its cold rows does not become transparent.
 INSERT INTO tenants VALUES (7, 'seven');
 CREATE TABLE archive (id int PRIMARY KEY, at date, tenant int REFERENCES tenants);

@@ -19,6 +19,9 @@ typedef struct WriteStatement
 	List	   *announced;		/* OIDs of mirrors; see tier_lock.h */
 	List	   *pinned;			/* those whose old rows it has locked */
 	int64		recalled_rows;
+	int64		conflict_lookups;	/* see upsert_recall.c */
+	struct BatchRecall *batch_recall;	/* likewise; may be NULL */
+	struct ReadAhead *read_ahead;	/* see read_ahead.c; may be NULL */
 	bool		is_started;		/* is it past any restart? */
 } WriteStatement;
 
