@@ -63,5 +63,29 @@ foreach my $kind (qw(plain tiered))
 }
 is(sql('SELECT count(*) FROM events WHERE id % 2 = 1'), 0, 'the old rows have left the source');
 
+# REPACK would not see the moves of a transparent table's rows, so there are none while it runs.
+sql(q{
+	SELECT lake.set_tiering('events', transparent => true);
+	CALL lake.refresh_mirrors();
+	SELECT FROM events WHERE id = 7 FOR UPDATE});
+my $hot_rows = "SELECT hot_rows FROM lake.tier_counts('events')";
+my $before = sql($hot_rows);
+
+# An open transaction keeps REPACK from its first snapshot, without keeping other sessions from the table.
+do_sql($writer, 'BEGIN; SELECT pg_current_xact_id();');
+send_sql($repacker, 'REPACK (CONCURRENTLY) events;');
+$node->poll_query_until('postgres', "SELECT count(*) = 1 FROM pg_replication_slots WHERE plugin IS NOT NULL")
+  or die 'REPACK has no slot';
+like(($node->psql('postgres', 'UPDATE events SET n = n + 1 WHERE id = 9'))[2],
+	qr/while REPACK is copying it/, 'a recall fails during REPACK');
+sql('CALL lake.refresh_mirrors()');
+is(sql($hot_rows), $before, 'an eviction is postponed');
+do_sql($writer, 'COMMIT;');
+is(result_of($repacker), '', 'REPACK of a transparent table succeeds');
+sql(join '', map { "UPDATE $_ SET n = n + 1 WHERE id = 9;" } qw(events twin));
+sql('CALL lake.refresh_mirrors()');
+is(sql($hot_rows), $before - 1, 'rows move again afterward');
+check_mirror('transparent');
+
 $node->stop;
 done_testing();

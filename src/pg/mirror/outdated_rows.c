@@ -16,6 +16,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/cold/repack.h"
 #include "pg/mirror/cold/tier_lock.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/outdated_rows.h"
@@ -84,6 +85,7 @@ evict_row(TupleTableSlot *row, void *arg)
 	self->has_begun = true;
 	slot_getallattrs(row);
 	rel = table_open(DatumGetObjectId(row->tts_values[0]), RowExclusiveLock);
+	repack_check_eviction(rel);
 	if (!try_move_row_out(rel, (ItemPointer) DatumGetPointer(row->tts_values[1])))
 		ereport(ERROR,
 				errcode(ERRCODE_LOCK_NOT_AVAILABLE),

@@ -76,6 +76,13 @@ compat_renew_row(Relation rel, TupleTableSlot *row, CommandId command)
 	return indexes != 0;
 }
 
+/* The length of the array of replication slots.  REPACK has its own since PostgreSQL 19. */
+#if PG_VERSION_NUM >= 190000
+#define compat_replication_slot_count() (max_replication_slots + max_repack_replication_slots)
+#else
+#define compat_replication_slot_count() max_replication_slots
+#endif
+
 /* Renamed in PostgreSQL 16 */
 #if PG_VERSION_NUM < 160000
 #define RelationSetNewRelfilenumber RelationSetNewRelfilenode

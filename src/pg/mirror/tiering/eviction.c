@@ -36,6 +36,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold/repack.h"
 #include "pg/mirror/cold/tier_lock.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_queue.h"
@@ -202,6 +203,8 @@ open_leaf(const Eviction *self, Oid relid)
 		get_primary_key_attnos(relid, true, &constraint) != NULL)
 		LockRelationOid(relid, ShareLock);
 	AtEOXact_GUC(true, nest_level);
+	if (self->mirror->is_transparent)
+		repack_check_eviction(rel);
 	return rel;
 }
 

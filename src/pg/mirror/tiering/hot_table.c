@@ -21,6 +21,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/mirror/cold/repack.h"
 #include "pg/mirror/tiering/hot_table.h"
 #include "pg/mirror/tiering/tuple_life.h"
 #include "pg/mirror/tiering/write_statement.h"
@@ -38,6 +39,7 @@ typedef struct HotLeaf
 	AttrNumber	time_attnum;
 	int			key_index;		/* its position in info */
 	bool		is_rewritten;	/* since the snapshot? */
+	bool		accepts_rows;	/* see check_not_repacked() */
 } HotLeaf;
 
 struct HotTable
@@ -549,21 +551,19 @@ hot_table_check_index(HotTable *table, Oid index)
 
 /* ---- insertion ---- */
 
-/*
- * Raises 55006 while pg_repack is copying a table.  Its trigger would miss the insertion, and the
- * copy would then lose a later update of the row.
- */
+/* Raises 55006 while the current leaf is being repacked.  Waiting for that would deadlock. */
 static void
-check_not_repacked(Relation rel)
+check_not_repacked(HotLeaf *leaf)
 {
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		if (strcmp(rel->trigdesc->triggers[i].tgname, "repack_trigger") == 0)
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_IN_USE),
-					errmsg("cannot change or lock a cold row of table \"%s\" while pg_repack is copying it",
-						   RelationGetRelationName(rel)));
-	}
+	Relation	rel = leaf->info->ri_RelationDesc;
+	const char *tool = leaf->accepts_rows ? NULL : repack_in_progress(rel);
+
+	if (tool != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot change or lock a cold row of table \"%s\" while %s is copying it",
+					   RelationGetRelationName(rel), tool));
+	leaf->accepts_rows = true;
 }
 
 /*
@@ -608,7 +608,7 @@ hot_table_insert(HotTable *table, CommandId command)
 	TupleDesc	desc = RelationGetDescr(rel);
 	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
 
-	check_not_repacked(rel);
+	check_not_repacked(table->leaf);
 	for (int i = 0; i < desc->natts; i++)
 		leaf->row->tts_isnull[i] |= compat_is_virtual_generated(TupleDescAttr(desc, i));
 	table_tuple_insert(rel, leaf->row, command, TABLE_INSERT_NO_LOGICAL, NULL);
