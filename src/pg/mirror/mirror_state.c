@@ -20,12 +20,12 @@
 #include "access/xact.h"
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
-#include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
+#include "pg/mirror/cold/mirror_records.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -52,17 +52,6 @@ enum
 
 uint64		mirror_state_generation = 0;
 
-/* Begins a scan of a mirror's rows in mirror_state.  A NULL snapshot stands for the latest. */
-static SysScanDesc
-begin_scan(Relation rel, Oid target, Snapshot snapshot)
-{
-	ScanKeyData key;
-
-	ScanKeyInit(&key, STATE_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
-	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true,
-							  snapshot, 1, &key);
-}
-
 /*
  * Appends a mark to state->stale, unless it has no bounds and repeats the last one.  Busy writers
  * of a table without a key add the same kind many times.
@@ -82,7 +71,7 @@ MirrorState
 mirror_state_read(Oid target, Snapshot snapshot)
 {
 	Relation	rel = private_table_open("mirror_state", AccessShareLock);
-	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	SysScanDesc scan = mirror_records_scan(rel, target, snapshot);
 	MirrorState state = {.stale_since = DT_NOEND};
 	HeapTuple	tuple;
 
@@ -164,7 +153,7 @@ void
 mirror_state_replace(Oid target, Snapshot snapshot, const MirrorState *state)
 {
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	SysScanDesc scan = mirror_records_scan(rel, target, snapshot);
 	HeapTuple	tuple;
 
 	Assert(mirror_excludes_refreshes(target));
@@ -238,7 +227,7 @@ void
 mirror_state_set_tiering(Oid target, const TieringState *tiering)
 {
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, target, NULL);
+	SysScanDesc scan = mirror_records_scan(rel, target, NULL);
 	HeapTuple	tuple;
 
 	Assert(mirror_excludes_refreshes(target));
@@ -266,7 +255,7 @@ mirror_state_was_stale(Oid target)
 	/* This brings the horizon of GlobalVisTestFor() up to date. */
 	(void) GetOldestNonRemovableTransactionId(rel);
 	InitNonVacuumableSnapshot(any, GlobalVisTestFor(rel));
-	scan = begin_scan(rel, target, &any);
+	scan = mirror_records_scan(rel, target, &any);
 	while (!result && (tuple = systable_getnext(scan)) != NULL)
 		result = !heap_attisnull(tuple, STATE_STALE + 1, NULL);
 	systable_endscan(scan);

@@ -17,12 +17,12 @@
 #include "access/xact.h"
 #include "foreign/fdwapi.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/mirror_records.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
@@ -45,23 +45,12 @@ typedef struct ColdVersion
 	ItemPointerData tid;		/* of the record */
 } ColdVersion;
 
-/* Begins a scan of a mirror's records.  A NULL snapshot stands for the latest. */
-static SysScanDesc
-begin_scan(Relation rel, Oid target, Snapshot snapshot)
-{
-	ScanKeyData key;
-
-	ScanKeyInit(&key, VERSION_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
-	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true,
-							  snapshot, 1, &key);
-}
-
 /* Looks up the record of a metadata file, which may be NULL. */
 static ColdVersion
 find_record(Oid target, const char *location, Snapshot snapshot)
 {
 	Relation	rel = private_table_open("cold_versions", AccessShareLock);
-	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	SysScanDesc scan = mirror_records_scan(rel, target, snapshot);
 	ColdVersion version = {.location = location};
 	HeapTuple	tuple;
 
@@ -162,7 +151,7 @@ void
 cold_version_forget(Oid target)
 {
 	Relation	rel = private_table_open("cold_versions", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, target, NULL);
+	SysScanDesc scan = mirror_records_scan(rel, target, NULL);
 	HeapTuple	tuple;
 
 	while ((tuple = systable_getnext(scan)) != NULL)
@@ -199,7 +188,7 @@ const char *
 cold_version_violation(Oid target, Snapshot snapshot)
 {
 	Relation	rel = private_table_open("cold_versions", AccessShareLock);
-	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	SysScanDesc scan = mirror_records_scan(rel, target, snapshot);
 	const char *violation = NULL;
 	HeapTuple	tuple;
 
