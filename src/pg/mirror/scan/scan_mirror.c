@@ -50,7 +50,7 @@
 #include "pg/mirror/scan/lake_exclusion.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/tiering/attach.h"
-#include "pg/mirror/tiering/hot_table.h"
+#include "pg/mirror/tiering/touched_blocks.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/pending/open_relation.h"
@@ -265,7 +265,7 @@ load_old_keys(LakeScan *scan)
 		loader.attnums[i] = i + 1;
 	write_statement_push_snapshot(scan->node->ss.ps.state);
 	(void) mirror_run_query(mirror, query, receive_key, &loader);
-	hot_table_visit_deleted(mirror, GetActiveSnapshot(), receive_source_row, &loader);
+	touched_blocks_visit(mirror, GetActiveSnapshot(), receive_source_row, &loader);
 	PopActiveSnapshot();
 	flush_keys(&loader);
 	MemoryContextSwitchTo(caller);

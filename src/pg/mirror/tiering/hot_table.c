@@ -23,6 +23,7 @@
 
 #include "pg/mirror/cold/repack.h"
 #include "pg/mirror/tiering/hot_table.h"
+#include "pg/mirror/tiering/touched_blocks.h"
 #include "pg/mirror/tiering/tuple_life.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/util/compat_heap.h"
@@ -55,98 +56,6 @@ struct HotTable
 	List	   *leaves;			/* HotLeaf */
 	HotLeaf    *leaf;			/* of the current row */
 };
-
-/* ---- the blocks that this transaction has old rows in ---- */
-
-typedef struct TouchedBlocks
-{
-	Oid			source;
-	Oid			leaf;
-	BlockNumber first;
-	BlockNumber last;
-} TouchedBlocks;
-
-/* In TopTransactionContext */
-static List *touched = NIL;
-
-static void
-forget_blocks(void *arg)
-{
-	touched = NIL;
-}
-
-/* Notes that a statement may be about to delete a tuple of the current leaf. */
-static void
-touch_tuple(const HotTable *table, ItemPointer tid)
-{
-	static MemoryContextCallback forget = {forget_blocks};
-	Oid			leaf = RelationGetRelid(table->leaf->info->ri_RelationDesc);
-	BlockNumber block = ItemPointerGetBlockNumber(tid);
-	MemoryContext caller;
-	TouchedBlocks *added;
-
-	foreach_ptr(TouchedBlocks, blocks, touched)
-	{
-		if (blocks->leaf != leaf)
-			continue;
-		blocks->first = Min(blocks->first, block);
-		blocks->last = Max(blocks->last, block);
-		return;
-	}
-	caller = MemoryContextSwitchTo(TopTransactionContext);
-	if (touched == NIL)
-		MemoryContextRegisterResetCallback(TopTransactionContext, &forget);
-	added = palloc(sizeof *added);
-	*added = (TouchedBlocks) {table->mirror->source, leaf, block, block};
-	touched = lcons(added, touched);
-	MemoryContextSwitchTo(caller);
-}
-
-/*
- * Passes the tuples in some blocks that an earlier command has deleted to a callback, which may
- * reset the current memory context.
- */
-static void
-visit_blocks(Relation rel, const TouchedBlocks *blocks, Snapshot snapshot, RowCallback callback,
-			 void *arg)
-{
-	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "deleted rows",
-												  ALLOCSET_SMALL_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	TupleTableSlot *slot = table_slot_create(rel, NULL);
-	ItemPointerData from;
-	ItemPointerData to;
-	TableScanDesc scan;
-
-	ItemPointerSet(&from, blocks->first, FirstOffsetNumber);
-	ItemPointerSet(&to, blocks->last, MaxOffsetNumber);
-	scan = compat_begin_range_scan(rel, SnapshotAny, &from, &to);
-	MemoryContextSwitchTo(caller);
-	while (table_scan_getnextslot_tidrange(scan, ForwardScanDirection, slot))
-	{
-		if (tuple_life_read(slot).own_deletion < snapshot->curcid)
-			callback(slot, arg);
-	}
-	table_endscan(scan);
-	ExecDropSingleTupleTableSlot(slot);
-	MemoryContextDelete(context);
-}
-
-void
-hot_table_visit_deleted(const Mirror *mirror, Snapshot snapshot, RowCallback callback, void *arg)
-{
-	foreach_ptr(const TouchedBlocks, blocks, touched)
-	{
-		Relation	rel;
-
-		/* Without pending triggers, the queue has those rows. */
-		if (blocks->source != mirror->source || !AfterTriggerPendingOnRel(blocks->leaf))
-			continue;
-		rel = table_open(blocks->leaf, AccessShareLock);
-		visit_blocks(rel, blocks, snapshot, callback, arg);
-		table_close(rel, NoLock);
-	}
-}
 
 /* ---- leaves ---- */
 
@@ -340,6 +249,14 @@ hot_table_route_to(HotTable *table, Oid leaf)
 }
 
 /* ---- searches ---- */
+
+/* Notes that a statement may be about to delete a tuple of the current leaf. */
+static void
+touch_tuple(const HotTable *table, ItemPointer tid)
+{
+	touched_blocks_add(table->mirror->source, RelationGetRelid(table->leaf->info->ri_RelationDesc),
+					   ItemPointerGetBlockNumber(tid));
+}
 
 /* Returns the time of a row of the current leaf.  A null is later than any other. */
 static Timestamp

@@ -70,11 +70,4 @@ extern void hot_table_insert(HotTable *table, CommandId command);
  */
 extern bool hot_table_renew(HotTable *table, CommandId command, LockWaitPolicy policy);
 
-/*
- * Passes the old rows that this transaction has deleted or updated before the snapshot to a
- * callback, if a HotTable has found or inserted them.  The slot has the columns of their leaf.
- */
-extern void hot_table_visit_deleted(const Mirror *mirror, Snapshot snapshot, RowCallback callback,
-									void *arg);
-
 #endif							/* LAKE_HOT_TABLE_H */
