@@ -265,7 +265,8 @@ SET LOCAL work_mem = '64kB';
 INSERT INTO stock (shelf, item, code) SELECT i / 50, i % 50, 's' || i FROM generate_series(0, 3999, 3) i
 ON CONFLICT (shelf, item) DO UPDATE SET n = -1;
 SELECT count(*) FILTER (WHERE n = -1), count(*), (SELECT cold_rows FROM lake.tier_counts('stock')) FROM stock;
-SELECT pg_stat_get_xact_numscans('stock_lake'::regclass) < 100;
+-- Each scan that recalls rows uses a command ID.
+INSERT INTO stock (shelf, item) VALUES (-1, -1) RETURNING cmin::text::int < 100;
 ROLLBACK;
 
 -- A table with duplicates or orphans among its cold rows does not become transparent.

@@ -7,6 +7,7 @@
 #include "access/xact.h"
 #include "commands/trigger.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 
 #include "pg/mirror/tiering/touched_blocks.h"
 #include "pg/mirror/tiering/tuple_life.h"

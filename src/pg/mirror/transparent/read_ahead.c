@@ -15,6 +15,7 @@
 #include "utils/memutils.h"
 
 #include "pg/mirror/transparent/read_ahead.h"
+#include "pg/util/compat.h"
 
 typedef struct ReadAhead
 {
