@@ -137,7 +137,10 @@ recall_referenced_row(IndexScanDesc search, ScanKey keys, int count)
 	/* The check locks the row with the command ID of its own snapshot. */
 	search->xs_snapshot->curcid = GetCurrentCommandId(false);
 
-	/* Another transaction may have recalled it.  The scan frees this snapshot. */
+	/*
+	 * Another transaction may have recalled it.  The scan frees this
+	 * snapshot.
+	 */
 	search->xs_snapshot = RegisterSnapshot(GetTransactionSnapshot());
 	search->xs_temp_snap = true;
 }
