@@ -50,4 +50,11 @@ extern void cold_rows_check_change(const Mirror *mirror, const List *updated);
  */
 extern bool cold_rows_are_current(const QueryDesc *query);
 
+/*
+ * Evicts the rows of a transparent table that are below the boundary, and have not changed since
+ * the last refresh, from which the lake table must descend.  The caller must exclude refreshes.
+ * Waits for open recalls, and raises 55P03 if one of the rows is in use.
+ */
+extern void cold_rows_evict_copies(const Mirror *mirror);
+
 #endif							/* LAKE_COLD_ROWS_H */

@@ -27,12 +27,12 @@
 #include "io/file.h"
 #include "pg/catalog/restored_table.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/outdated_rows.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/summarize.h"
@@ -157,7 +157,7 @@ restore_version(Refresh *refresh)
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
 	if (version.match == VERSION_CHANGED)
-		outdated_rows_evict(mirror);
+		cold_rows_evict_copies(mirror);
 
 	/*
 	 * A branch cannot return to the empty table.  Nor do we roll back the

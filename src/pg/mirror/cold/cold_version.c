@@ -126,7 +126,8 @@ insert_record(Relation rel, Oid target, const ColdVersion *version)
 		[VERSION_TARGET] = ObjectIdGetDatum(target),
 		[VERSION_GENERATION] = Int64GetDatum(version->generation),
 		[VERSION_LOCATION] = CStringGetTextDatum(version->location),
-		[VERSION_VIOLATION] = version->violation == NULL ? 0 : CStringGetTextDatum(version->violation)
+		[VERSION_VIOLATION] = version->violation == NULL ?
+		0 : CStringGetTextDatum(version->violation)
 	};
 	bool		nulls[VERSION_COLUMNS] = {[VERSION_VIOLATION] = version->violation == NULL};
 
@@ -195,7 +196,8 @@ cold_version_violation(Oid target, Snapshot snapshot)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		bool		is_null;
-		Datum		value = heap_getattr(tuple, VERSION_VIOLATION + 1, RelationGetDescr(rel), &is_null);
+		Datum		value = heap_getattr(tuple, VERSION_VIOLATION + 1, RelationGetDescr(rel),
+										 &is_null);
 
 		violation = is_null ? NULL : TextDatumGetCString(value);
 	}

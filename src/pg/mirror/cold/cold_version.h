@@ -35,7 +35,7 @@ extern void cold_version_advance(Oid target, const char *from, const char *to,
  */
 extern const char *cold_version_violation(Oid target, Snapshot snapshot);
 
-/* Stores such a message, or "", unless the version that the snapshot sees is unknown or replaced. */
+/* Stores such a message, or "", unless the snapshot's version is unknown or replaced. */
 extern void cold_version_set_violation(Oid target, Snapshot snapshot, const char *violation);
 
 #endif							/* LAKE_COLD_VERSION_H */

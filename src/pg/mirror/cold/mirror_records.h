@@ -19,7 +19,8 @@ mirror_records_scan(Relation rel, Oid target, Snapshot snapshot)
 	ScanKeyData key;
 
 	ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
-	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, snapshot, 1, &key);
+	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true,
+							  snapshot, 1, &key);
 }
 
 #endif							/* LAKE_MIRROR_RECORDS_H */

@@ -17,7 +17,7 @@ typedef void (*BatchCallback) (const List *rows, TupleTableSlot *slot, void *arg
 /* Is this the main INSERT of a statement, none of whose functions could notice reading ahead? */
 extern bool read_ahead_is_safe(Query *query);
 
-/* Makes such a statement read ahead from its next row on.  Its table must have no BEFORE trigger. */
+/* Makes such a statement read ahead from its next row on.  It must fire no BEFORE trigger. */
 extern void read_ahead_begin(WriteStatement *statement, BatchCallback callback, void *arg);
 
 #endif							/* LAKE_READ_AHEAD_H */

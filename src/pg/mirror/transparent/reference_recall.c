@@ -2,7 +2,7 @@
  * Recalling the cold row that a foreign key refers to, if the server checks that without a query.
  *
  * PostgreSQL 19 searches the index of an unpartitioned table directly, and would report a violation
- * for a cold row.  No hook precedes the key's trigger if that is deferred, or is fired by COPY.  But
+ * for a cold row.  No hook precedes the key's trigger if that is deferred, or COPY fires it.  But
  * the check calls the hook for privileges just before its search.  So the cached index gets a
  * function of ours for starting a search, which learns the key.  Unless the row is hot, that runs
  * the query of older servers, which recalls and locks it.  The search then goes on as usual.
@@ -57,8 +57,8 @@ lock_hot_row(IndexScanDesc search, ScanKey keys, int count)
 	{
 		ItemPointerData tid = row->tts_tid;
 
-		is_locked = table_tuple_lock(rel, &tid, search->xs_snapshot, row, GetCurrentCommandId(false),
-									 LockTupleKeyShare, LockWaitBlock,
+		is_locked = table_tuple_lock(rel, &tid, search->xs_snapshot, row,
+									 GetCurrentCommandId(false), LockTupleKeyShare, LockWaitBlock,
 									 TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS, &failure) == TM_Ok;
 	}
 	index_endscan(scan);
@@ -83,7 +83,8 @@ key_condition(IndexScanDesc search, const ScanKeyData *key)
 
 	if (IsPolymorphicType(left))
 		left = right = getBaseType(column->atttypid);
-	value = applyRelabelType(value, left, -1, column->attcollation, COERCE_IMPLICIT_CAST, -1, false);
+	value = applyRelabelType(value, left, -1, column->attcollation, COERCE_IMPLICIT_CAST, -1,
+							 false);
 	return make_opclause(equality, BOOLOID, false, (Expr *) value,
 						 (Expr *) makeConst(right, -1, key->sk_collation, get_typlen(right),
 											key->sk_argument, false, get_typbyval(right)),
