@@ -1576,7 +1576,8 @@ COMMENT ON TABLE lake_private.key_summaries IS
 CREATE TABLE lake_private.cold_versions (
   target oid NOT NULL,
   generation bigint NOT NULL,
-  metadata_location text NOT NULL
+  metadata_location text NOT NULL,
+  violation text
 );
 COMMENT ON TABLE lake_private.cold_versions IS
   'internal: the last version of a mirror whose cold rows no other engine has changed';
@@ -1713,7 +1714,7 @@ CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") 
 COMMENT ON FUNCTION lake_private.key_boundary IS
   'internal: like tiering_boundary, but returns -infinity if no old row has a key';
 
-CREATE FUNCTION lake_private.recall_conflicts(internal, "any") RETURNS boolean
+CREATE FUNCTION lake_private.recall_conflicts(internal, "any", oid, boolean) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake_private.recall_conflicts IS
   'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';

@@ -244,5 +244,58 @@ SELECT count(*) FROM generate_series(1, 6000, 10) n WHERE has(md5(n::text)::uuid
 DROP TABLE many;
 SELECT count(*) FROM lake_private.key_summaries WHERE target = 'many_lake'::regclass;
 
+-- ON CONFLICT finds a cold row by the index of one partition, whose columns are in another order.
+CREATE TABLE visits (id int, at date, code text, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+CREATE TABLE visits_all (code text UNIQUE, at date NOT NULL, id int NOT NULL);
+ALTER TABLE visits ATTACH PARTITION visits_all FOR VALUES FROM ('1990-01-01') TO (MAXVALUE);
+INSERT INTO visits SELECT i, '2000-01-01'::date + i % 2, 'v' || i FROM generate_series(1, 3000) i;
+SELECT FROM lake.mirror('visits', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('visits');
+INSERT INTO visits VALUES (0, '2999-01-01', 'v1'), (0, '2999-01-01', 'v0') ON CONFLICT DO NOTHING RETURNING code;
+SELECT * FROM lake.tier_counts('visits');
+
+-- A bulk upsert reads the lake once for a batch, and recalls only the rows that it collides with.
+CREATE TABLE stock (shelf int, item int, at date DEFAULT '2000-01-01', code text, n serial, PRIMARY KEY (shelf, item));
+CREATE UNIQUE INDEX ON stock (lower(code));
+INSERT INTO stock (shelf, item, code) SELECT i / 50, i % 50, 'S' || i FROM generate_series(0, 2999) i;
+SELECT FROM lake.mirror('stock', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('stock');
+BEGIN;
+SET LOCAL work_mem = '64kB';
+INSERT INTO stock (shelf, item, code) SELECT i / 50, i % 50, 's' || i FROM generate_series(0, 3999, 3) i
+ON CONFLICT (shelf, item) DO UPDATE SET n = -1;
+SELECT count(*) FILTER (WHERE n = -1), count(*), (SELECT cold_rows FROM lake.tier_counts('stock')) FROM stock;
+-- Each scan that recalls rows uses a command ID.
+INSERT INTO stock (shelf, item) VALUES (-1, -1) RETURNING cmin::text::int < 100;
+ROLLBACK;
+
+-- A table with duplicates or orphans among its cold rows does not become transparent.
+INSERT INTO tenants VALUES (7, 'seven');
+CREATE TABLE archive (id int PRIMARY KEY, at date, tenant int REFERENCES tenants);
+INSERT INTO archive VALUES (1, '2000-01-01', 1), (2, '2000-01-01', 7), (3, '2000-01-01', 1);
+SELECT FROM lake.mirror('archive', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days', transparent => false);
+CALL lake.refresh_mirrors('archive');
+INSERT INTO archive VALUES (1, '2999-01-01', 1);
+DELETE FROM tenants WHERE id = 7;
+SELECT FROM lake.set_tiering('archive', transparent => true);
+DELETE FROM archive_lake WHERE id = 1 AND at = '2000-01-01';
+SELECT FROM lake.set_tiering('archive', transparent => true);
+DELETE FROM archive_lake WHERE id = 2;
+SELECT FROM lake.set_tiering('archive', transparent => true);
+
+-- Those of a table that is transparent already are reported until they have been removed.
+CREATE VIEW reported AS SELECT substring(last_error FROM '^existing.*') FROM lake.mirrors WHERE source = 'archive'::regclass;
+CREATE FOREIGN TABLE other_engine (id int, at date, tenant int) SERVER transparent_keys OPTIONS ("table" 'archive_lake');
+INSERT INTO other_engine VALUES (1, '1999-01-01', 1), (4, '1999-01-01', 7);
+CALL lake.refresh_mirrors('archive');
+TABLE reported;
+SELECT id, at FROM archive ORDER BY 1, 2;
+DELETE FROM archive_lake WHERE id = 1 AND at = '1999-01-01';
+CALL lake.refresh_mirrors('archive');
+TABLE reported;
+DELETE FROM archive WHERE id = 4;
+CALL lake.refresh_mirrors('archive');
+TABLE reported;
+
 DROP SCHEMA transparent_keys, transparent_keys_twin CASCADE;
 DROP ROLE regress_transparent_keys;
