@@ -58,6 +58,16 @@ ALTER TABLE log DETACH PARTITION log_now;
 TRUNCATE log_now;
 DROP TABLE log_now;
 
+-- The rows of a dropped partition do not pass to the default one, where TRUNCATE would reach them.
+BEGIN;
+CREATE TABLE log_rest PARTITION OF log DEFAULT;
+INSERT INTO log VALUES (7, '2002-12-31'), (8, '2010-01-01');
+DROP TABLE log_2003;
+TABLE leaves;
+TRUNCATE log_rest;
+SELECT id FROM log ORDER BY id;
+ROLLBACK;
+
 -- Without transparency the worker drops old partitions, so the switch brings back a gap partition.
 SELECT FROM lake.set_tiering('log', transparent => false);
 CALL lake.refresh_mirrors('log');

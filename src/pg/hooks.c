@@ -532,18 +532,17 @@ run_with_cold_rows(UtilityCall *call, bool is_read_only_tree)
 {
 	const Node *statement = call->statement->utilityStmt;
 	const CopyStmt *copy = IsA(statement, CopyStmt) ? (const CopyStmt *) statement : NULL;
-	Oid			yielded;
+	List	   *gaps;
 
 	if (gap_partition_ignores(statement))
 		return;
-	yielded = gap_partitions_yield(statement, call->source);
+	gaps = gap_partitions_yield(statement, call->source);
 	if (copy != NULL)
 		dump_access_prepare_copy(call);
 	if (IsA(statement, TruncateStmt))
 		cold_truncate_prepare((const TruncateStmt *) statement);
 	run_next_utility(call, is_read_only_tree);
-	if (OidIsValid(yielded))
-		gap_partitions_fill(yielded, GAP_WITH_ROWS);
+	gap_partitions_replace(gaps);
 	if (copy != NULL && copy->is_from)
 		whole_restore_check(RangeVarGetRelid(copy->relation, NoLock, true));
 }

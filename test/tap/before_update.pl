@@ -45,7 +45,7 @@ sql(qq{CREATE EXTENSION lakefdw;
 	SELECT lake.set_tiering('tiered', 'at', '1 year', transparent => true);
 	CALL lake.refresh_mirrors();
 	CALL lake.refresh_mirrors()});
-is(sql('SELECT id FROM ONLY tiered'), 2, 'the tiered table has a cold row');
+is(sql("SELECT cold_rows FROM lake.tier_counts('tiered')"), 1, 'the tiered table has a cold row');
 
 my $current = sql("SELECT extversion FROM pg_extension WHERE extname = 'lakefdw'");
 label_objects('0.10.0');

@@ -49,7 +49,7 @@ typedef struct Leaving
 	const Node *statement;		/* only compared, since it may have failed */
 	TimestampTz start;			/* of the client's statement */
 	List	   *tables;
-	bool		leaves_gap;		/* see cold_partition_leave() */
+	Gap			gap;
 } Leaving;
 
 /* In TopMemoryContext */
@@ -57,14 +57,14 @@ static List *leavings = NIL;
 
 /* Records that a statement has been prepared for the departure of these tables. */
 static void
-remember_leaving(const Node *statement, const List *tables, bool leaves_gap)
+remember_leaving(const Node *statement, const List *tables, Gap gap)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 	Leaving		leaving = {
 		.statement = statement,
 		.start = GetCurrentStatementStartTimestamp(),
 		.tables = list_copy(tables),
-		.leaves_gap = leaves_gap
+		.gap = gap
 	};
 
 	leavings = lappend_copy(leavings, leaving);
@@ -81,15 +81,17 @@ leaving_tables(const Node *statement)
 	return tables;
 }
 
-bool
-leaving_needs_gap(const Node *statement)
+List *
+leaving_gaps(const Node *statement)
 {
+	List	   *gaps = NIL;
+
 	foreach_ptr(const Leaving, leaving, leavings)
 	{
-		if (leaving->statement == statement && leaving->leaves_gap)
-			return true;
+		if (leaving->statement == statement && OidIsValid(leaving->gap.parent))
+			gaps = lappend_copy(gaps, leaving->gap);
 	}
-	return false;
+	return gaps;
 }
 
 /*
@@ -130,7 +132,7 @@ source_is_replaced(const Node *statement, const Mirror *mirror)
 	ddl_protect_main("drop the source of", get_rel_name(mirror->target));
 	privilege_check_owner(mirror->source);
 	(void) cold_partition_leave(mirror->target, mirror->source, DEPARTURE_DROP);
-	remember_leaving(statement, list_make1_oid(mirror->source), false);
+	remember_leaving(statement, list_make1_oid(mirror->source), (Gap) {InvalidOid});
 	tiering = mirror_state_read(mirror->target, NULL).tiering;
 	tiering.boundary = boundary;
 	mirror_state_set_tiering(mirror->target, &tiering);
@@ -150,7 +152,7 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 	bool		is_concurrent = mode != AccessExclusiveLock;
 	DepartureKind kind = IsA(statement, AlterTableStmt) ? DEPARTURE_DETACH : DEPARTURE_DROP;
 	List	   *prepared = NIL;
-	bool		leaves_gap = false;
+	Gap			gap = {InvalidOid};
 	List	   *tables;
 
 	if (mirrors_containing(parent) == NIL)
@@ -170,14 +172,14 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"),
 					errhint("Omit CONCURRENTLY."));
-		leaves_gap |= cold_partition_leave(mirror->target, relid, kind);
+		gap = cold_partition_leave(mirror->target, relid, kind);
 		prepared = lappend_oid(prepared, mirror->target);
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
-	remember_leaving(statement, tables, leaves_gap);
+	remember_leaving(statement, tables, gap);
 
 	/*
 	 * During a lock wait, the partition may have moved or tiering may have
@@ -366,7 +368,7 @@ source_leaves(const Node *statement, Oid source)
 		if (has_only_hot_rows)
 			former_mirror_mark(mirror->target);
 		if (is_tiered(mirror))
-			remember_leaving(statement, list_make1_oid(source), false);
+			remember_leaving(statement, list_make1_oid(source), (Gap) {InvalidOid});
 	}
 	if (!ends_now)
 		return;

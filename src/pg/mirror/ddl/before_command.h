@@ -23,7 +23,7 @@ extern List *leaving_tables(const Node *statement);
  */
 extern void end_with_source(Mirror *mirror, Snapshot snapshot, bool survives);
 
-/* Will cold rows of a transparent table have no partition after that statement? */
-extern bool leaving_needs_gap(const Node *statement);
+/* Returns the Gaps (cold_partition.h) that the statement leaves in transparent tables. */
+extern List *leaving_gaps(const Node *statement);
 
 #endif							/* LAKE_BEFORE_COMMAND_H */

@@ -256,24 +256,6 @@ check_tables_left(const Command *command)
 	}
 }
 
-/* Gives the cold rows of the partitions that have left a transparent table new ones. */
-static void
-fill_gaps(const Command *command)
-{
-	List	   *targets = NIL;
-
-	foreach_oid(relid, command->leaving)
-	{
-		foreach_oid(parent, relation_parents(relid, command->before))
-		{
-			foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
-				targets = list_append_unique_oid(targets, mirror->target);
-		}
-	}
-	foreach_oid(target, targets)
-		gap_partitions_fill(target, GAP_WITH_ROWS);
-}
-
 static void
 domain_changed(const AlterDomainStmt *statement)
 {
@@ -321,8 +303,8 @@ after_command(const Command *command)
 	}
 	else
 		objects_changed(command);
-	if (at_command_end && leaving_needs_gap(statement))
-		fill_gaps(command);
+	if (at_command_end)
+		gap_partitions_replace(leaving_gaps(statement));
 }
 
 /* Is the command part of pg_upgrade, or of one of this extension's own scripts? */

@@ -363,58 +363,51 @@ decide_departure(Departure *self, DepartureKind kind)
 	return false;
 }
 
-/* Is a table one of its parent's ranges of the tiering column alone? */
-static bool
-is_plain_range(const Departure *self)
-{
-	foreach_ptr(const RangePartition, partition,
-				cold_partition_list(get_partition_parent(self->relid, true), &self->boundary))
-	{
-		if (partition->relid == self->relid)
-			return true;
-	}
-	return false;
-}
-
 /*
- * Will cold rows of a transparent table lose their partition?  Raises 55000 unless a gap partition
- * can replace it, because pg_dump reads only the leaves.
+ * Returns the gap that the table leaves if it has old rows of a transparent table.  Raises 55000
+ * unless a gap partition can replace it then, because pg_dump reads only the leaves.
  */
-static bool
-leaves_gap(const Departure *self, DepartureKind kind)
+static Gap
+find_gap(const Departure *self, DepartureKind kind)
 {
 	const Mirror *mirror = self->mirror;
+	Gap			gap = {InvalidOid};
 
 	if (!mirror->is_transparent || self->relid == mirror->source || kind == DEPARTURE_EVICT)
-		return false;
+		return gap;
 	if (!(is_old_range(self) && has_row(mirror, self->relid, "true")) &&
 		!cold_partition_has_rows(mirror, self->relid))
-		return false;
-	if (!is_old_range(self) || !is_plain_range(self))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot remove partition \"%s\" because it has old rows",
-					   get_rel_name(self->relid)),
-				errdetail("Only an old range of the tiering column can leave its rows in the lake."),
-				errhint("Copy the rows that you need with a query, and TRUNCATE the partition first."));
-	return true;
+		return gap;
+	gap.parent = get_partition_parent(self->relid, true);
+	foreach_ptr(const RangePartition, partition, cold_partition_list(gap.parent, &self->boundary))
+	{
+		gap.span = partition->span;
+		if (partition->relid == self->relid && is_old_range(self))
+			return gap;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot remove partition \"%s\" because it has old rows",
+				   get_rel_name(self->relid)),
+			errdetail("Only an old range of the tiering column can leave its rows in the lake."),
+			errhint("Copy the rows that you need with a query, and TRUNCATE the partition first."));
 }
 
-bool
+Gap
 cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 {
 	const Mirror *mirror = lock_departure(target, relid);
 	Departure	self = {mirror, relid};
 	bool		becomes_cold;
-	bool		has_gap;
+	Gap			gap = {InvalidOid};
 
 	if (mirror == NULL)
-		return false;
+		return gap;
 	PushCopiedSnapshot(GetLatestSnapshot());
 	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
 	find_span(&self);
-	has_gap = leaves_gap(&self, kind);
+	gap = find_gap(&self, kind);
 	becomes_cold = relid == mirror->source ||
 		(has_row(mirror, relid, "true") && decide_departure(&self, kind));
 	if (becomes_cold)
@@ -432,7 +425,7 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 	if (self.state.is_tiered || becomes_cold)
 		mirror_state_set_tiering(mirror->target, &self.state.tiering);
 	PopActiveSnapshot();
-	return has_gap;
+	return gap;
 }
 
 bool

@@ -12,6 +12,13 @@ typedef struct RangePartition
 	TimeSpan	span;			/* MINVALUE and MAXVALUE are infinite */
 } RangePartition;
 
+/* A range whose cold rows have lost their partition */
+typedef struct Gap
+{
+	Oid			parent;			/* InvalidOid if there is none */
+	TimeSpan	span;
+} Gap;
+
 typedef enum DepartureKind
 {
 	DEPARTURE_EVICT,			/* the worker drops or empties it */
@@ -37,10 +44,10 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror on DETACH,
  * and raise 55000 on DROP.
  *
- * Returns true if a transparent table needs a gap partition afterwards.  Raises 55000 if none could
- * take the partition's cold rows.
+ * Returns the gap that a transparent table will have.  Raises 55000 if no gap partition could take
+ * the cold rows.
  */
-extern bool cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
+extern Gap	cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 
 /* Might cold rows belong to the source, or to one of its partitions?  May need the lake. */
 extern bool cold_partition_has_rows(const Mirror *mirror, Oid relid);

@@ -30,6 +30,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/gap_partition.h"
+#include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
@@ -127,58 +128,90 @@ fill_gap(const GapFill *self, Oid parent, TimeSpan gap)
 	CommandCounterIncrement();
 }
 
-/* Is a table partitioned by ranges of the tiering column alone, without a default partition? */
+/* Creates partitions for the parts of a span that a table's ranges leave open. */
+static void
+fill_span(const GapFill *self, Oid parent, TimeSpan span)
+{
+	foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &self->boundary))
+	{
+		fill_gap(self, parent, (TimeSpan) {span.from, Min(partition->span.from, span.to)});
+		span.from = Max(span.from, partition->span.to);
+	}
+	fill_gap(self, parent, span);
+}
+
+/*
+ * Is a table partitioned by ranges of the tiering column alone, and has it no default partition
+ * that may keep the cold rows?  That of a subscriber may not.  Its cold rows come from dropped
+ * partitions, and must survive the TRUNCATE that precedes a new copy.
+ */
 static bool
-can_have_gaps(Oid parent, const Boundary *boundary)
+can_have_gaps(const GapFill *self, Oid parent)
 {
 	Form_pg_partitioned_table key;
 
-	if (!strings_equal(mirror_partition_column(parent), boundary->column))
+	if (!strings_equal(mirror_partition_column(parent), self->boundary.column))
 		return false;
 	key = (Form_pg_partitioned_table) GETSTRUCT(system_cached_row(PARTRELID, parent));
-	return key->partstrat == PARTITION_STRATEGY_RANGE && key->partnatts == 1 &&
-		!OidIsValid(key->partdefid);
+	if (key->partstrat != PARTITION_STRATEGY_RANGE || key->partnatts != 1)
+		return false;
+	return !OidIsValid(key->partdefid) ||
+		(self->kind != GAP_ORDINARY && subscription_feed(parent).state != FEED_NONE);
 }
 
 void
 gap_partitions_create(const Mirror *mirror, GapKind kind)
 {
 	GapFill		self = {mirror, mirror_latest_boundary(mirror), kind};
-	Timestamp	end = self.boundary.value;
 
 	foreach_oid(parent, mirror_source_tables(mirror->source, AccessShareLock))
 	{
-		Timestamp	from = DT_NOBEGIN;
-
-		if (!can_have_gaps(parent, &self.boundary))
-			continue;
-		foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &self.boundary))
-		{
-			fill_gap(&self, parent, (TimeSpan) {from, Min(partition->span.from, end)});
-			from = partition->span.to;
-		}
-		fill_gap(&self, parent, (TimeSpan) {from, end});
+		if (can_have_gaps(&self, parent))
+			fill_span(&self, parent, (TimeSpan) {DT_NOBEGIN, self.boundary.value});
 	}
+}
+
+/* Switches to the owner.  The database's event triggers may run, unless that gains privileges. */
+static SavedIdentity
+become_owner(const Mirror *mirror)
+{
+	bool		is_for_owner = has_privs_of_role(GetUserId(), mirror->owner) &&
+		identity_callers_have(mirror->owner);
+	SavedIdentity caller = mirror_writer_become(mirror);
+
+	(void) identity_forbid_user_code(!is_for_owner);
+	return caller;
 }
 
 void
 gap_partitions_fill(Oid target, GapKind kind)
 {
 	const Mirror *mirror = mirror_get(target);
-	bool		is_for_owner;
 	SavedIdentity caller;
 
-	if (is_yielding || mirror == NULL || !mirror_is_transparent(mirror) ||
-		!mirror_has_cold_rows(mirror))
+	if (mirror == NULL || !mirror_is_transparent(mirror) || !mirror_has_cold_rows(mirror))
 		return;
-
-	/* The database's event triggers may run, unless that gains privileges. */
-	is_for_owner = has_privs_of_role(GetUserId(), mirror->owner) &&
-		identity_callers_have(mirror->owner);
-	caller = mirror_writer_become(mirror);
-	(void) identity_forbid_user_code(!is_for_owner);
+	caller = become_owner(mirror);
 	gap_partitions_create(mirror, kind);
 	identity_restore(&caller);
+}
+
+void
+gap_partitions_replace(const List *gaps)
+{
+	foreach_ptr(const Gap, gap, is_yielding ? NIL : gaps)
+	{
+		/* The same command may have dropped the parent too. */
+		GapFill		self = {transparent_mirror_containing(gap->parent), .kind = GAP_ANY};
+		SavedIdentity caller;
+
+		if (self.mirror == NULL)
+			continue;
+		self.boundary = mirror_latest_boundary(self.mirror);
+		caller = become_owner(self.mirror);
+		fill_span(&self, gap->parent, gap->span);
+		identity_restore(&caller);
+	}
 }
 
 /* ---- the user's commands ---- */
@@ -204,7 +237,7 @@ own_mirror(Oid relid)
 	return transparent_mirror_containing(relid);
 }
 
-/* Returns the gap partitions (OIDs) of a table that overlap a bound, as the user wrote it. */
+/* Returns the gap partitions (RangePartitions) of a table that overlap a bound, as the user wrote it. */
 static List *
 overlapped_gaps(const Mirror *mirror, Oid parent, const PartitionBoundSpec *raw, const char *text)
 {
@@ -214,7 +247,7 @@ overlapped_gaps(const Mirror *mirror, Oid parent, const PartitionBoundSpec *raw,
 	List	   *gaps = NIL;
 
 	pstate->p_sourcetext = text;
-	foreach_ptr(const RangePartition, partition, cold_partition_list(parent, &boundary))
+	foreach_ptr(RangePartition, partition, cold_partition_list(parent, &boundary))
 	{
 		TimeSpan	span;
 
@@ -223,7 +256,7 @@ overlapped_gaps(const Mirror *mirror, Oid parent, const PartitionBoundSpec *raw,
 		span = cold_partition_span(&boundary,
 								   transformPartitionBound(pstate, rel, copyObjectImpl(raw)));
 		if (span.from < partition->span.to && partition->span.from < span.to)
-			gaps = lappend_oid(gaps, partition->relid);
+			gaps = lappend(gaps, partition);
 	}
 
 	/* Two commands that both kept this lock would deadlock. */
@@ -249,7 +282,7 @@ remove_gap(Oid parent, Oid relid)
 	PG_END_TRY();
 }
 
-Oid
+List *
 gap_partitions_yield(const Node *statement, const char *text)
 {
 	const CreateStmt *create = IsA(statement, CreateStmt) ? (const CreateStmt *) statement : NULL;
@@ -257,21 +290,24 @@ gap_partitions_yield(const Node *statement, const char *text)
 	const PartitionBoundSpec *bound = create != NULL ? create->partbound :
 		attach != NULL ? attach->bound : NULL;
 	const Mirror *mirror;
-	List	   *gaps;
+	List	   *gaps = NIL;
 	Oid			parent;
 
 	if (bound == NULL || bound->is_default || !transparency_is_in_use())
-		return InvalidOid;
+		return NIL;
 	parent = RangeVarGetRelid(create != NULL ? linitial(create->inhRelations) :
 							  ((const AlterTableStmt *) statement)->relation, NoLock, true);
-	mirror = own_mirror(parent);
-	gaps = mirror == NULL ? NIL : overlapped_gaps(mirror, parent, bound, text);
-	if (gaps == NIL)
-		return InvalidOid;
-	mirror_lock_exclusively(mirror);
-	foreach_oid(relid, gaps)
-		remove_gap(parent, relid);
-	return mirror->target;
+	if ((mirror = own_mirror(parent)) == NULL)
+		return NIL;
+	foreach_ptr(const RangePartition, partition, overlapped_gaps(mirror, parent, bound, text))
+	{
+		Gap			gap = {parent, partition->span};
+
+		mirror_lock_exclusively(mirror);
+		remove_gap(parent, partition->relid);
+		gaps = lappend_copy(gaps, gap);
+	}
+	return gaps;
 }
 
 bool

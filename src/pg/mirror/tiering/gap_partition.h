@@ -15,21 +15,24 @@ typedef enum GapKind
 
 /*
  * Creates partitions for the ranges below the boundary that have none, as the current user.  Only
- * tables that are partitioned by ranges of the tiering column alone, without a default, get any.
+ * tables that are partitioned by ranges of the tiering column alone get any.
  */
 extern void gap_partitions_create(const Mirror *mirror, GapKind kind);
 
 /* Likewise, but as the owner, and only if the mirror with this foreign table is transparent. */
 extern void gap_partitions_fill(Oid target, GapKind kind);
 
+/* Likewise, for the parts of some Gaps that have no partition.  Does not read the lake. */
+extern void gap_partitions_replace(const List *gaps);
+
 /* Is a table a gap partition? */
 extern bool gap_partition_is_marked(Oid relid);
 
 /*
  * Drops the gap partitions that a CREATE TABLE or ATTACH PARTITION of their owner would overlap.
- * Returns the foreign table to pass to gap_partitions_fill() after the command, or InvalidOid.
+ * Returns the Gaps to pass to gap_partitions_replace() after the command.
  */
-extern Oid	gap_partitions_yield(const Node *statement, const char *text);
+extern List *gap_partitions_yield(const Node *statement, const char *text);
 
 /* Is this a DETACH of a gap partition by its owner, which must do nothing?  Gives a notice. */
 extern bool gap_partition_ignores(const Node *statement);
