@@ -43,6 +43,7 @@ nav:
       - analytics.md
       - heap-differences.md
       - mirror-reference.md
+      - archiving.md
       - file-reference.md
   - Other formats:
       - delta.md

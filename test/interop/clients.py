@@ -1,4 +1,4 @@
-"""Runs the recipes of doc/clients.md and doc/tiering.md with real clients.
+"""Runs the recipes of doc/clients.md and doc/archiving.md with real clients.
 
 The code is read from the pages.  clients.sh provides the server and PgBouncer.
 
@@ -130,7 +130,7 @@ def test_pgbouncer():
 
 
 def test_partitions():
-    archive, merge, restore = (block for block in blocks("tiering.md", "sql") if "readings" in block)
+    archive, merge, restore = (block for block in blocks("archiving.md", "sql") if "readings" in block)
     kinds = """SELECT concat(relkind, count(*)) FROM readings r
                JOIN pg_class c ON c.oid = r.tableoid GROUP BY relkind"""
     run(archive, **POOL)
