@@ -272,5 +272,7 @@ ALTER TABLE lake.mirror_dump ADD row_count bigint;
 
 CREATE FUNCTION lake_private.update_tiering() RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_update_tiering' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.update_tiering() IS
+  'internal: gives transparent tables their guards and gap partitions';
 SELECT lake_private.update_tiering();
 DROP FUNCTION lake_private.update_tiering();

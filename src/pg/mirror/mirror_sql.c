@@ -11,12 +11,12 @@
 #include "nodes/nodeFuncs.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -176,10 +176,12 @@ const char *
 mirror_partition_sql(QueryScope *scope, Oid relid)
 {
 	Relation	rel = table_open(relid, NoLock);
-	Node	   *bounds = (Node *) make_ands_explicit(RelationGetPartitionQual(rel));
-	const char *sql = user_code_in_expression(bounds) ? NULL :
-		internal_expression(scope, name_columns(bounds, rel));
+	Node	   *bounds = (Node *) trusted_partition_qual(relid);
+	const char *sql = "true";
 
+	if (bounds != NULL)
+		sql = user_code_in_expression(bounds) ? NULL :
+			internal_expression(scope, name_columns(bounds, rel));
 	table_close(rel, NoLock);
 	return sql;
 }

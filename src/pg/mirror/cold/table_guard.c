@@ -19,7 +19,6 @@
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_authid.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -113,13 +112,14 @@ create_guard(Oid target, Oid relid, Oid function)
 	FuncExpr   *call = makeFuncExpr(function, BOOLOID, list_make1(argument), InvalidOid, InvalidOid,
 									COERCE_EXPLICIT_CALL);
 	Datum		kind = CharGetDatum(STATS_EXT_EXPRESSIONS);
+	Oid			owner = GetSysCacheOid1(PROCOID, Anum_pg_proc_proowner, ObjectIdGetDatum(function));
 	NameData	name;
 	Datum		values[Natts_pg_statistic_ext] = {
 		[Anum_pg_statistic_ext_oid - 1] = ObjectIdGetDatum(oid),
 		[Anum_pg_statistic_ext_stxrelid - 1] = ObjectIdGetDatum(relid),
 		[Anum_pg_statistic_ext_stxname - 1] = NameGetDatum(&name),
 		[Anum_pg_statistic_ext_stxnamespace - 1] = ObjectIdGetDatum(PG_CATALOG_NAMESPACE),
-		[Anum_pg_statistic_ext_stxowner - 1] = ObjectIdGetDatum(BOOTSTRAP_SUPERUSERID),
+		[Anum_pg_statistic_ext_stxowner - 1] = ObjectIdGetDatum(owner),
 		[Anum_pg_statistic_ext_stxkeys - 1] = PointerGetDatum(buildint2vector(NULL, 0)),
 		[Anum_pg_statistic_ext_stxkind - 1] =
 		PointerGetDatum(construct_array(&kind, 1, CHAROID, 1, true, TYPALIGN_CHAR)),
@@ -130,6 +130,7 @@ create_guard(Oid target, Oid relid, Oid function)
 	namestrcpy(&name, psprintf("lakefdw_guard_%u", oid));
 	CatalogTupleInsert(catalog, heap_form_tuple(RelationGetDescr(catalog), values, nulls));
 	table_close(catalog, RowExclusiveLock);
+	recordDependencyOnOwner(StatisticExtRelationId, oid, owner);
 	drop_with(oid, RelationRelationId, relid);
 	drop_with(oid, RelationRelationId, target);
 	drop_with(oid, ProcedureRelationId, function);

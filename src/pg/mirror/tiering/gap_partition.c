@@ -237,7 +237,7 @@ own_mirror(Oid relid)
 	return transparent_mirror_containing(relid);
 }
 
-/* Returns the gap partitions (RangePartitions) of a table that overlap a bound, as the user wrote it. */
+/* Returns the RangePartitions of a table's gaps that overlap a bound, as the user wrote it. */
 static List *
 overlapped_gaps(const Mirror *mirror, Oid parent, const PartitionBoundSpec *raw, const char *text)
 {

@@ -27,7 +27,6 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
 #include "utils/rel.h"
 
 #include "pg/mirror/transparency.h"
@@ -37,6 +36,7 @@
 #include "pg/planner/plan.h"
 #include "pg/planner/time_travel.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
@@ -324,9 +324,9 @@ for_mirror(TierUnion *self, Node *node)
 static List *
 with_bounds(const TierUnion *self, List *policies)
 {
-	List	   *bounds = RelationGetPartitionQual(self->source);
+	Expr	   *bounds = trusted_partition_qual(RelationGetRelid(self->source));
 
-	if (bounds == NIL)
+	if (bounds == NULL)
 		return policies;
 
 	/* A dump by a superuser must not run the owner's functions. */
@@ -339,7 +339,7 @@ with_bounds(const TierUnion *self, List *policies)
 				errdetail("Its partition key has a user-defined function."),
 				errhint("Use table \"%s\" instead, or run the command as the partition's owner.",
 						get_rel_name(self->mirror->source)));
-	return lcons(make_ands_explicit(bounds), list_copy(policies));
+	return lcons(bounds, list_copy(policies));
 }
 
 /*
