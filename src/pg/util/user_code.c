@@ -175,8 +175,20 @@ hide_expressions(Relation rel)
 	rel->rd_statvalid = true;
 }
 
-static void
-restore_and_close(const List *rels)
+List *
+user_code_hide(Oid relid)
+{
+	List	   *rels = NIL;
+
+	foreach_oid(table, find_all_inheritors(relid, AccessShareLock, NULL))
+		rels = lappend(rels, relation_open(table, NoLock));
+	foreach_ptr(RelationData, rel, rels)
+		hide_expressions(rel);
+	return rels;
+}
+
+void
+user_code_reveal(const List *rels)
 {
 	foreach_ptr(RelationData, rel, rels)
 	{
@@ -202,7 +214,7 @@ user_code_plan(Query *query, const char *text, int options)
 	}
 	PG_FINALLY();
 	{
-		restore_and_close(rels);
+		user_code_reveal(rels);
 	}
 	PG_END_TRY();
 	AtEOXact_GUC(true, nest_level);

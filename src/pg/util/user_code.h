@@ -22,6 +22,14 @@ extern bool user_code_in_expression(Node *expression);
  */
 extern PlannedStmt *user_code_plan(Query *query, const char *text, int options);
 
+/*
+ * Hides the expressions of the indexes and statistics of a table and its partitions, for planning a
+ * query that calls no function.  Returns what user_code_reveal() needs, which must follow even
+ * after an error.
+ */
+extern List *user_code_hide(Oid relid);
+extern void user_code_reveal(const List *rels);
+
 /* Must the planner do without the statistics of a column of this type? */
 extern bool user_code_hides_statistics(Oid type);
 

@@ -18,6 +18,9 @@ extern bool dump_access_admits_query(const Query *query);
 /* Likewise for a plan, whose only foreign tables must be the mirrors of such tables. */
 extern bool dump_access_admits_plan(const PlannedStmt *plan);
 
+/* Returns the transparent table if a query just reads its rows, like COPY, or else InvalidOid. */
+extern Oid	dump_access_copied_table(const Query *query);
+
 /* Permits foreign tables if is_admitted is set.  Returns the argument for dump_access_end(). */
 extern int	dump_access_begin(bool is_admitted);
 

@@ -13,6 +13,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
+#include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
@@ -27,6 +28,7 @@
 #include "pg/mirror/transparent/written_tables.h"
 #include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
+#include "pg/util/user_code.h"
 
 typedef struct ExpandWalk
 {
@@ -155,6 +157,7 @@ expand_transparent_tables(Query *statement)
 		return (Expansion) {.is_skipped = true};
 	early_validation_skip(statement);
 	walk.result.is_plain_dump = dump_access_admits_query(statement);
+	walk.result.copied_table = dump_access_copied_table(statement);
 	expand_node((Node *) statement, &walk);
 	return walk.result;
 }
@@ -173,9 +176,14 @@ static PlannedStmt *
 plan_expanded(const Expansion *expansion, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
 	List	   *outer = declined_functions;
+	List	   *hidden = OidIsValid(expansion->copied_table) ?
+		user_code_hide(expansion->copied_table) : NIL;
 	int			restrictions = dump_access_begin(expansion->is_plain_dump);
 	PlannedStmt *volatile plan;
 
+	/* plan_query() restores this setting. */
+	if (hidden != NIL)
+		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
 	PG_TRY();
 	{
 		declined_functions = expansion->declined;
@@ -185,6 +193,7 @@ plan_expanded(const Expansion *expansion, planner_hook_type planner, COMPAT_PLAN
 	{
 		declined_functions = outer;
 		dump_access_end(restrictions);
+		user_code_reveal(hidden);
 	}
 	PG_END_TRY();
 	return plan;
@@ -193,7 +202,8 @@ plan_expanded(const Expansion *expansion, planner_hook_type planner, COMPAT_PLAN
 PlannedStmt *
 expansion_plan(const Expansion *expansion, planner_hook_type planner, COMPAT_PLANNER_PARAMETERS)
 {
-	bool		needs_state = expansion->declined != NIL || expansion->is_plain_dump;
+	bool		needs_state = expansion->declined != NIL || expansion->is_plain_dump ||
+		OidIsValid(expansion->copied_table);
 	PlannedStmt *plan = needs_state ? plan_expanded(expansion, planner, COMPAT_PLANNER_ARGUMENTS) :
 		planner(COMPAT_PLANNER_ARGUMENTS);
 

@@ -13,6 +13,7 @@ typedef struct Expansion
 	bool		is_skipped;		/* did the database have no transparent table? */
 	bool		has_checks;		/* see write_check.h */
 	bool		is_plain_dump;	/* see dump_access.h */
+	Oid			copied_table;	/* likewise */
 	List	   *declined;		/* OIDs of functions that were not inlined */
 	PlannerGlobal *inlined;		/* what functions depend on; may be NULL */
 } Expansion;

@@ -324,13 +324,14 @@ for_mirror(TierUnion *self, Node *node)
 static List *
 with_bounds(const TierUnion *self, List *policies)
 {
-	Expr	   *bounds = trusted_partition_qual(RelationGetRelid(self->source));
+	Oid			relid = RelationGetRelid(self->source);
+	Expr	   *bounds;
 
-	if (bounds == NULL)
+	if (relid == self->mirror->source)
 		return policies;
 
 	/* A dump by a superuser must not run the owner's functions. */
-	if (user_code_in_expression((Node *) bounds) &&
+	if (user_code_in_partition_keys(relid) &&
 		!has_privs_of_role(self->source->rd_rel->relowner, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -339,7 +340,8 @@ with_bounds(const TierUnion *self, List *policies)
 				errdetail("Its partition key has a user-defined function."),
 				errhint("Use table \"%s\" instead, or run the command as the partition's owner.",
 						get_rel_name(self->mirror->source)));
-	return lcons(bounds, list_copy(policies));
+	bounds = trusted_partition_qual(relid);
+	return bounds == NULL ? policies : lcons(bounds, list_copy(policies));
 }
 
 /*
