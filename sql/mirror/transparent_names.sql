@@ -72,6 +72,27 @@ TRUNCATE tree;
 SELECT (SELECT count(*) FROM tree), (SELECT count(*) FROM tree_lake);
 SELECT (SELECT count(*) FROM lake.at(NULL::tree_lake, ref => name) WHERE id > 20) AS tagged
 FROM lake.refs('tree_lake') WHERE name LIKE 'truncate%' ORDER BY tagged;
+
+-- Its triggers see the rows, or their absence, as in any table.
+CREATE FUNCTION count_events() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  RAISE WARNING '% TRUNCATE: % rows', TG_WHEN, (SELECT count(*) FROM events);
+  RETURN NULL;
+END $$;
+BEGIN;
+SET LOCAL client_min_messages = warning;
+SAVEPOINT start;
+CREATE TRIGGER z_before BEFORE TRUNCATE ON events EXECUTE FUNCTION count_events();
+TRUNCATE events;
+SELECT count(*) FROM events;
+ROLLBACK TO start;
+CREATE TRIGGER z_after AFTER TRUNCATE ON events EXECUTE FUNCTION count_events();
+SAVEPOINT after;
+TRUNCATE events;
+ROLLBACK TO after;
+CREATE TRIGGER z_before BEFORE TRUNCATE ON events EXECUTE FUNCTION count_events();
+TRUNCATE events;
+ROLLBACK;
 BEGIN;
 DELETE FROM events WHERE id = 40;
 TRUNCATE tenants CASCADE;
