@@ -40,13 +40,13 @@ def build_modules(suite):
             shutil.copy(module, suite)
 
 
-def create_database(suite, host, on_lake):
+def create_database(suite, host, on_lake, name="regression"):
     """Returns the environment that pg_regress would give to psql."""
     results = pathlib.Path(host, "results")
-    results.mkdir()
+    results.mkdir(exist_ok=True)
     results.chmod(0o777)
-    lake_setup.create_database(host, "regression", on_lake)
-    return dict(os.environ, PGHOST=host, PGDATABASE="regression", PGTZ="America/Los_Angeles",
+    lake_setup.create_database(host, name, on_lake)
+    return dict(os.environ, PGHOST=host, PGDATABASE=name, PGTZ="America/Los_Angeles",
                 PGDATESTYLE="Postgres, MDY", PGOPTIONS="-c intervalstyle=postgres_verbose",
                 PG_ABS_SRCDIR=str(suite), PG_ABS_BUILDDIR=host, PG_LIBDIR=str(suite),
                 PG_DLSUFFIX=".so", LC_ALL="C")

@@ -443,19 +443,19 @@ suite_gateway()
 	return $status
 }
 
-# compare_regress DIRECTORY SETTING ...: the tests create roles, so the heap tables need a
+# compare_regress SCRIPT DIRECTORY SETTING ...: the tests create roles, so the heap tables need a
 # second cluster.
 compare_regress()
 (
 	lake=$CLUSTER_DIR CLUSTER_DIR=
 	trap cluster_destroy EXIT
-	cluster_create "${@:2}" &&
-		test/support/python -u test/postgres/compare_regress.py "$1" "$lake" "$CLUSTER_DIR"
+	cluster_create "${@:3}" &&
+		test/support/python -u "test/postgres/$1" "$2" "$lake" "$CLUSTER_DIR"
 )
 
 suite_postgres()
 {
-	local status=0 parts=${PARTS:-isolation regress} tests
+	local status=0 parts=${PARTS:-isolation tiered regress} tests
 	local settings=("jit = off" "max_prepared_transactions = 10" "statement_timeout = 5min")
 
 	# Maintenance would change the order of rows at unpredictable times.
@@ -471,7 +471,10 @@ suite_postgres()
 	[[ $parts != *isolation* ]] ||
 		test/support/python -u test/postgres/compare_isolation.py "$tests/isolation" \
 			"$(pgxs_dir)/src/test/isolation/isolationtester" || status=1
-	[[ $parts != *regress* ]] || compare_regress "$tests/regress" "${settings[@]}" || status=1
+	[[ $parts != *tiered* ]] ||
+		compare_regress compare_tiered.py "$tests/regress" "${settings[@]}" || status=1
+	[[ $parts != *regress* ]] ||
+		compare_regress compare_regress.py "$tests/regress" "${settings[@]}" || status=1
 	check_server_log || status=1
 	sum_totals "$LOG/postgres.log"
 	return $status
