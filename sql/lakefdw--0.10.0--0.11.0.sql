@@ -32,21 +32,26 @@ COMMENT ON FUNCTION lake.abandon_mirror(regclass) IS
 -- Undoing
 --
 
--- This is not dumped, since it has OIDs.  A row holds what was in force before changed_at.  The
--- names are null if the relation did not exist, and lake_table is null if it was partitioned.
-CREATE TABLE lake_private.past_places (
+-- A row holds what was in force before changed_at.  The names are null if the relation did not
+-- exist, and lake_table is null unless it was a lake table.  If relid is zero, the changes up to that
+-- time are unknown.
+CREATE UNLOGGED TABLE lake_private.past_places (
   changed_at timestamptz NOT NULL,
   changed_by text,
-  relid oid NOT NULL,
+  relid oid NOT NULL DEFAULT 0,
   schema_name text,
   table_name text,
-  parent oid NOT NULL,
+  parents oid[] NOT NULL DEFAULT '{}',
   lake_table text,
-  is_remapped boolean NOT NULL
+  is_remapped boolean NOT NULL DEFAULT false
 );
-COMMENT ON TABLE lake_private.past_places IS
-  'internal: the earlier names and parents of lake tables and partitioned tables';
+COMMENT ON TABLE lake_private.past_places IS 'internal: the earlier names and parents of tables';
 CREATE INDEX past_places_time ON lake_private.past_places (changed_at);
+
+-- The table is unlogged until it has this row, so that no publication sends it.
+INSERT INTO lake_private.past_places (changed_at)
+  SELECT now() WHERE EXISTS (SELECT FROM pg_catalog.pg_foreign_table);
+ALTER TABLE lake_private.past_places SET LOGGED;
 
 --
 -- Copies and restores

@@ -1187,20 +1187,20 @@ COMMENT ON TABLE lake_private.past_definitions IS
   'internal: the earlier definitions of managed tables';
 CREATE INDEX past_definitions_uuid ON lake_private.past_definitions (table_uuid COLLATE "C");
 
--- This is not dumped, since it has OIDs.  A row holds what was in force before changed_at.  The
--- names are null if the relation did not exist, and lake_table is null if it was partitioned.
+-- A row holds what was in force before changed_at.  The names are null if the relation did not
+-- exist, and lake_table is null unless it was a lake table.  If relid is zero, the changes up to that
+-- time are unknown.
 CREATE TABLE lake_private.past_places (
   changed_at timestamptz NOT NULL,
   changed_by text,
-  relid oid NOT NULL,
+  relid oid NOT NULL DEFAULT 0,
   schema_name text,
   table_name text,
-  parent oid NOT NULL,
+  parents oid[] NOT NULL DEFAULT '{}',
   lake_table text,
-  is_remapped boolean NOT NULL
+  is_remapped boolean NOT NULL DEFAULT false
 );
-COMMENT ON TABLE lake_private.past_places IS
-  'internal: the earlier names and parents of lake tables and partitioned tables';
+COMMENT ON TABLE lake_private.past_places IS 'internal: the earlier names and parents of tables';
 CREATE INDEX past_places_time ON lake_private.past_places (changed_at);
 
 -- This is not dumped, since it has the OIDs of roles.

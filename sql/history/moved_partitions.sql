@@ -98,28 +98,85 @@ ROLLBACK TO s;
 COMMIT;
 :undo;
 
--- A partition is detached, dropped and brought back.
+-- A dropped partition stays dropped.  One that has been brought back must be attached.
 ALTER TABLE moved.high DETACH PARTITION outside;
 DROP TABLE outside;
 :undo;
 SELECT FROM lake.undrop_table('outside');
+:undo;
 ALTER TABLE moved.high ATTACH PARTITION outside FOR VALUES FROM (10) TO (20);
 :undo;
 
--- Retention drops the lowest partition.  Moving the parent for the call accepts that.
+-- Retention drops the lowest partition.  The others are repaired.
 DELETE FROM moved.low WHERE day = 2;
 SELECT moment() AS start, moment() \gset
 INSERT INTO moved.days VALUES (13);
 ALTER TABLE outside SET SCHEMA moved;
-DROP TABLE moved.low;
+ALTER TABLE moved.days DETACH PARTITION moved.low;
 :undo;
+BEGIN;
+DROP TABLE moved.low;
+SET LOCAL client_min_messages = notice;
+:undo;
+ROLLBACK;
+
+-- Moving the parent for the call accepts that a partition has only been detached.
 BEGIN;
 ALTER TABLE moved.days SET SCHEMA moved_partitions;
 SELECT FROM lake.rollback_schema('moved', :'start');
 ALTER TABLE days SET SCHEMA moved;
 COMMIT;
 SELECT array_agg(day ORDER BY day) FROM moved.days;
+DROP TABLE moved.days, moved.low;
+
+-- Inheritance counts too, with children in other schemas and several parents.
+CREATE TABLE moved.days (day int);
+CREATE TABLE moved.top USING iceberg AS SELECT 3 AS day;
+CREATE TABLE child () INHERITS (moved.days) USING iceberg;
+INSERT INTO child VALUES (1);
+SELECT moment() AS start, moment() \gset
+INSERT INTO child VALUES (2);
+:undo;
+ALTER TABLE child INHERIT moved.top;
+:undo;
+ALTER TABLE child NO INHERIT moved.top, NO INHERIT moved.days;
+:undo;
+ALTER TABLE child INHERIT moved.days;
+:undo;
+DROP TABLE child, moved.top;
+
+-- A lake table that has replaced a heap table would be emptied, or would keep later rows.
+INSERT INTO moved.days VALUES (1);
+CREATE TABLE moved.next (day int) USING iceberg;
+SELECT moment() AS start, moment() \gset
+INSERT INTO moved.next TABLE moved.days;
 DROP TABLE moved.days;
+ALTER TABLE moved.next RENAME TO days;
+:undo;
+DROP TABLE moved.days;
+CREATE TABLE moved.days USING iceberg AS SELECT 2 AS day;
+:undo;
+DROP TABLE moved.days;
+
+-- Two lake tables are swapped in the catalog alone, as by another engine.
+CREATE TABLE blue USING iceberg AS SELECT 1 AS day;
+CREATE TABLE green USING iceberg AS SELECT 2 AS day;
+SELECT option_value AS uuid FROM pg_foreign_table, pg_options_to_table(ftoptions)
+WHERE ftrelid = 'green'::regclass AND option_name = 'table_uuid' \gset
+ALTER FOREIGN TABLE blue OPTIONS (DROP managed);
+ALTER FOREIGN TABLE green OPTIONS (DROP managed);
+DROP FOREIGN TABLE blue, green;
+CREATE FOREIGN TABLE moved.days () SERVER moved_partitions
+  OPTIONS (namespace 'moved_partitions', table 'blue');
+SELECT moment() AS start, moment() \gset
+UPDATE lake.iceberg_tables SET table_name = 'was_blue' WHERE table_name = 'blue';
+UPDATE lake.iceberg_tables SET table_name = 'blue' WHERE table_name = 'green';
+:undo;
+ALTER FOREIGN TABLE moved.days OPTIONS (SET table_uuid :'uuid');
+:undo;
+ALTER FOREIGN TABLE moved.days SET SCHEMA moved_partitions;
+SELECT DISTINCT undo(:'start', 'days');
+DROP FOREIGN TABLE days;
 
 -- Unmanaged tables can be mapped again, but not swapped.
 CREATE TABLE live USING iceberg AS SELECT 1 AS day;
@@ -181,10 +238,10 @@ DROP TABLE moved.days, moved.old;
 
 -- Old records are pruned, and a repair that would need them fails.
 BEGIN;
-INSERT INTO lake_private.past_places (changed_at, relid, parent, is_remapped)
-  SELECT now() - days * interval '1 day', 0, 0, false FROM unnest('{91, 100, 110}'::int[]) days;
+INSERT INTO lake_private.past_places (changed_at, relid)
+  SELECT now() - days * interval '1 day', 1 FROM unnest('{91, 100, 110}'::int[]) days;
 SELECT FROM lake.process_deletions('moved_partitions');
-SELECT extract(day FROM now() - changed_at) FROM lake_private.past_places WHERE relid = 0;
+SELECT extract(day FROM now() - changed_at) FROM lake_private.past_places WHERE relid = 1;
 SELECT days, left(try(format('SELECT count(*) FROM lake.rollback_schema(''moved'', %L)',
   now() - days * interval '1 day')), 28) FROM unnest('{90, 105}'::int[]) days;
 ROLLBACK;

@@ -194,7 +194,7 @@ SET ROLE regress_night_job;
 SELECT FROM lake.revert_schema('undo_rest', :'night', committed_by => 'typo');
 RESET ROLE;
 
--- A partitioned table would lack the rows of a dropped partition, in whichever schema that was.
+-- A dropped partition stays dropped, in whichever schema it was, until it is brought back.
 CREATE SCHEMA undo_parts;
 SET search_path = undo_parts, undo_schema;
 CREATE TABLE events (id int) PARTITION BY LIST (id);

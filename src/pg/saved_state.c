@@ -35,6 +35,7 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 #include "utils/varlena.h"
 
@@ -42,6 +43,7 @@
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/cleanup/holds.h"
 #include "pg/cleanup/ownership.h"
+#include "pg/cleanup/past_places.h"
 #include "pg/config/option_value.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/relation/seen_columns.h"
@@ -250,9 +252,28 @@ restore_seen_columns(TupleTableSlot *row)
 	return true;
 }
 
+/* Turns the newest past place into the mark of a gap, and omits the others. */
+static bool
+dump_last_change(TupleTableSlot *row)
+{
+	int			time = column_index(row, "changed_at");
+
+	for (int i = 0; i < row->tts_nvalid; i++)
+		row->tts_isnull[i] = i != time;
+	return DatumGetTimestampTz(row->tts_values[time]) == past_places_last_change();
+}
+
+/* A forged place could hide a swap, but a gap only makes a repair fail. */
+static bool
+is_gap(TupleTableSlot *row)
+{
+	return !OidIsValid(DatumGetObjectId(row->tts_values[column_index(row, "relid")]));
+}
+
 static const StateKind kinds[] = {
 	{"deletion_queue", "queued_deletions", "lake", "deletion_queue", NULL, is_superuser},
 	{"history_events", "history_events", PRIVATE_SCHEMA, "history_events", NULL, is_superuser},
+	{"past_places", "past_places", "lake", "catalog_identity", dump_last_change, is_gap},
 	{"schema_origins", "schema_origins", "lake", "catalog_identity", NULL, restore_origin},
 	{"seen_columns", "seen_columns", "lake", "catalog_identity", dump_seen_columns,
 	restore_seen_columns, .is_optional = true},
@@ -515,6 +536,16 @@ get_entry(const TupleTableSlot *row)
 	return row->tts_isnull[i] ? NULL : DatumGetJsonbP(row->tts_values[i]);
 }
 
+/* Is this the first row of a dump by a version that did not record past places? */
+static bool
+lacks_past_places(const TupleTableSlot *row)
+{
+	const char *version = column_text(row, "version");
+
+	return strcmp(column_text(row, "kind"), KIND_VERSION) == 0 &&
+		(strcmp(version, "0.9.0") == 0 || strcmp(version, "0.10.0") == 0);
+}
+
 /* Restores a row of lake.saved_state, or of a table that dumps of version 0.8.0 name. */
 static void
 restore_row(const char *table, TupleTableSlot *row, Restore *restore)
@@ -526,6 +557,8 @@ restore_row(const char *table, TupleTableSlot *row, Restore *restore)
 					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 					errmsg("a row of lake.saved_state must have a version and a kind"));
 		extension_check_dump(column_text(row, "version"));
+		if (lacks_past_places(row))
+			past_places_add_gap(GetCurrentTimestamp());
 		restore_entry(column_text(row, "kind"), get_entry(row), restore);
 	}
 	else if (strcmp(table, "deletion_queue_dump") == 0)

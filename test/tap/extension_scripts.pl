@@ -196,9 +196,13 @@ is($sum, 6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT s.*, sync() FROM stored_calls s'), '6|2|t|0',
 	'stored calls of functions still work');
 is(sql('used', 'TABLE recent'), 't|analyze', 'the log and a dependent view survive');
-is(sql('used', "BEGIN; SELECT FROM lake.$_('public',
-		(SELECT min(committed_at) FROM lake.snapshots('t'))); SELECT sum(id) FROM t; ROLLBACK"),
-	3, "the update adds $_") foreach qw(revert_schema rollback_schema);
+like(($node->psql('used',
+		"SELECT lake.$_('public', (SELECT min(committed_at) FROM lake.snapshots('t')))"))[2],
+	qr/history of table names does not go back/, "$_ refuses a time before the update")
+  foreach qw(revert_schema rollback_schema);
+is(sql('used', "BEGIN; SELECT FROM lake.rollback_to_snapshot('t',
+		as_of => (SELECT min(committed_at) FROM lake.snapshots('t'))); SELECT sum(id) FROM t; ROLLBACK"),
+	3, '... to which a single table can go back');
 my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc
 	WHERE pronamespace::regnamespace::text ~ '^lake' AND has_function_privilege('public', oid, 'EXECUTE')
 		OR proname IN ('at_pin', 'rest_request')");

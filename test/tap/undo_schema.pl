@@ -1,4 +1,5 @@
 # Reverting or rolling back a schema shows its progress, and changes all tables or none.
+# After a restore, it does not go back past DDL.
 use strict;
 use warnings;
 use Lake;
@@ -43,5 +44,24 @@ foreach my $function (qw(revert_schema rollback_schema))
 	}
 	like(query("$call; $STATE"), qr/^2\n1\|1\|/, "$function can be repeated");
 }
+
+my $dump = PostgreSQL::Test::Utils::tempdir() . '/dump';
+my $before_swap = query('SELECT now()');
+query('ALTER TABLE shop.a RENAME TO c; ALTER TABLE shop.b RENAME TO a; ALTER TABLE shop.c RENAME TO b');
+my $after_swap = query('SELECT pg_sleep(0.01); SELECT clock_timestamp()') =~ s/^\s+//r;
+query('UPDATE shop.a SET v = 0');
+
+# The second dump must pass on what the first one has lost.
+foreach my $generation (1, 2)
+{
+	$node->command_ok([ 'pg_dump', '-Fc', '-f', $dump, $node->connstr('postgres') ], "dump $generation");
+	$node->safe_psql('template1', 'DROP DATABASE postgres WITH (FORCE); CREATE DATABASE postgres');
+	$node->command_ok([ 'pg_restore', '-e', '-d', $node->connstr('postgres'), $dump ], '... is restored');
+	query('SELECT lake.claim_catalog()');
+	like(($node->psql('postgres', "SELECT lake.rollback_schema('shop', '$before_swap')"))[2],
+		qr/history of table names does not go back/, '... and refuses a time before the swap');
+}
+is(query("SELECT count(*) FROM lake.rollback_schema('shop', '$after_swap'); SELECT v FROM shop.a"),
+	"2\n1", 'a later time works');
 
 done_testing();

@@ -1,9 +1,13 @@
 /*
- * The record of the earlier names and parents of lake tables and partitioned tables.
+ * The record of the earlier names and parents of tables.
  *
- * A transaction that creates, renames, moves, attaches, detaches, remaps or drops such a relation
- * adds one row, with the place that it had before.  Its place at some time is thus in the first row
- * after that time, or else is the present one.
+ * A transaction that creates, renames, moves, attaches, detaches, remaps or drops a table adds one
+ * row, with the place that it had before.  Its place at some time is thus in the first row after
+ * that time, or else is the present one.  Heap tables count too, since a lake table can take their
+ * name or inherit from them.
+ *
+ * A row without a relation marks a gap: the changes up to its time are unknown.  A dump has only
+ * such a row, at the time of the last change, because OIDs mean nothing in another database.
  *
  * PostgreSQL calls the object access hook before a command's change becomes visible, so the first
  * call for a relation finds its committed place.
@@ -17,19 +21,23 @@
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_namespace.h"
+#include "catalog/pg_type.h"
 #include "foreign/foreign.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
+#include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/past_places.h"
+#include "pg/config/option_value.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -47,7 +55,7 @@ enum
 	PLACE_RELID,
 	PLACE_SCHEMA,
 	PLACE_NAME,
-	PLACE_PARENT,
+	PLACE_PARENTS,
 	PLACE_LAKE_TABLE,
 	PLACE_IS_REMAPPED,
 	PLACE_COLUMNS
@@ -58,6 +66,7 @@ typedef struct NotedPlace
 {
 	Place		place;
 	const char *altered_name;	/* name_lake_table() before ALTER, or NULL */
+	const char *altered_uuid;	/* its recorded UUID before ALTER, or NULL */
 	dlist_node	node;
 	MemoryContextCallback callback;
 } NotedPlace;
@@ -94,25 +103,29 @@ name_lake_table(Oid relid)
 	return identity;
 }
 
+static const char *
+find_uuid(Oid relid)
+{
+	return options_find(GetForeignTable(relid)->options, "table_uuid");
+}
+
 /* Returns a text that stays the same if a lake table is undropped, or mapped again. */
 static const char *
 identify_lake_table(Oid relid)
 {
-	foreach_node(DefElem, option, GetForeignTable(relid)->options)
-	{
-		if (strcmp(option->defname, "table_uuid") == 0)
-			return strVal(option->arg);
-	}
-	return name_lake_table(relid);
+	const char *uuid = find_uuid(relid);
+
+	return uuid != NULL ? uuid : name_lake_table(relid);
 }
 
-/* Is a relation of a kind whose places are recorded? */
+/* Are the places of a relation recorded?  A heap partition has no lake table below it. */
 static bool
 is_tracked(Oid relid)
 {
 	char		kind = get_rel_relkind(relid);
 
-	if (kind == RELKIND_PARTITIONED_TABLE)
+	if (kind == RELKIND_PARTITIONED_TABLE ||
+		(kind == RELKIND_RELATION && !get_rel_relispartition(relid)))
 		return get_rel_persistence(relid) != RELPERSISTENCE_TEMP;
 	return kind == RELKIND_FOREIGN_TABLE && is_lake_foreign_table(relid);
 }
@@ -126,7 +139,7 @@ place_of(Oid relid)
 		return place;
 	place.schema = get_namespace_name(get_rel_namespace(relid));
 	place.name = get_rel_name(relid);
-	place.parent = relation_partition_parent(relid);
+	place.parents = relation_parents(relid, NULL);
 	if (is_lake_foreign_table(relid))
 		place.lake_table = identify_lake_table(relid);
 	return place;
@@ -141,21 +154,28 @@ forget_place(void *noted)
 	dlist_delete(&((NotedPlace *) noted)->node);
 }
 
-/* Returns the NotedPlace of a relation.  A new one says that the relation did not exist. */
+/* Returns the NotedPlace of a relation, or NULL. */
 static NotedPlace *
-enter_place(Oid relid, bool *is_known)
+find_noted(Oid relid)
 {
 	dlist_iter	iter;
-	NotedPlace *noted;
 
 	dlist_foreach(iter, &noted_places)
 	{
-		noted = dlist_container(NotedPlace, node, iter.cur);
-		if ((*is_known = noted->place.relid == relid))
+		NotedPlace *noted = dlist_container(NotedPlace, node, iter.cur);
+
+		if (noted->place.relid == relid)
 			return noted;
 	}
-	*is_known = false;
-	noted = MemoryContextAllocZero(CurTransactionContext, sizeof *noted);
+	return NULL;
+}
+
+/* Adds a NotedPlace which says that a relation did not exist. */
+static NotedPlace *
+add_noted(Oid relid)
+{
+	NotedPlace *noted = MemoryContextAllocZero(CurTransactionContext, sizeof *noted);
+
 	noted->place.relid = relid;
 	noted->callback.func = forget_place;
 	noted->callback.arg = noted;
@@ -168,18 +188,21 @@ enter_place(Oid relid, bool *is_known)
 static void
 note_place(Oid relid, bool sets_options)
 {
-	bool		is_known;
-	NotedPlace *noted = enter_place(relid, &is_known);
+	NotedPlace *known = find_noted(relid);
+	NotedPlace *noted = known != NULL ? known : add_noted(relid);
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(noted));
 
-	if (!is_known)
+	if (known == NULL)
 		noted->place = place_of(relid);
 
 	/* Unlike ALTER, lake.rename_table() changes the options without a hook. */
 	else if (noted->place.lake_table != NULL && noted->altered_name == NULL)
 		noted->place.lake_table = identify_lake_table(relid);
 	if (sets_options && noted->altered_name == NULL)
+	{
 		noted->altered_name = name_lake_table(relid);
+		noted->altered_uuid = find_uuid(relid);
+	}
 	MemoryContextSwitchTo(caller);
 }
 
@@ -189,14 +212,15 @@ note_creation(Oid relid)
 {
 	Relation	rel = RelationIdGetRelation(relid);
 	char		kind;
-	bool		is_known;
 
 	if (rel == NULL)
 		return;
 	kind = rel->rd_rel->relkind;
+	if (rel->rd_rel->relpersistence != RELPERSISTENCE_TEMP &&
+		(kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE ||
+		 kind == RELKIND_FOREIGN_TABLE))
+		(void) add_noted(relid);
 	RelationClose(rel);
-	if (kind == RELKIND_FOREIGN_TABLE || kind == RELKIND_PARTITIONED_TABLE)
-		(void) enter_place(relid, &is_known);
 }
 
 /* Notes the places of the relations in a schema that is being renamed. */
@@ -232,6 +256,20 @@ past_places_object_accessed(ObjectAccessType access, Oid class_id, Oid object_id
 		note_place(object_id, is_options);
 }
 
+/* Has ALTER given a foreign table another lake table?  A new UUID shows that one was replaced. */
+static bool
+is_remapped(const NotedPlace *noted, const Place *now)
+{
+	const char *uuid;
+
+	if (noted->altered_name == NULL)
+		return false;
+	if (now->name == NULL || strcmp(noted->altered_name, name_lake_table(now->relid)) != 0)
+		return true;
+	uuid = find_uuid(now->relid);
+	return uuid != NULL && noted->altered_uuid != NULL && strcmp(uuid, noted->altered_uuid) != 0;
+}
+
 /* Returns a PastPlace for each relation whose place this transaction has changed. */
 static List *
 list_changes(TimestampTz changed_at)
@@ -245,12 +283,11 @@ list_changes(TimestampTz changed_at)
 		PastPlace	past = {noted->place, changed_at};
 		Place		now = place_of(past.place.relid);
 
-		past.is_remapped = noted->altered_name != NULL &&
-			(now.name == NULL || strcmp(noted->altered_name, name_lake_table(now.relid)) != 0);
+		past.is_remapped = is_remapped(noted, &now);
 		if (past.place.name == NULL && now.name == NULL)
 			continue;
 		if (!past.is_remapped && strings_equal(now.schema, past.place.schema) &&
-			strings_equal(now.name, past.place.name) && now.parent == past.place.parent)
+			strings_equal(now.name, past.place.name) && equal(now.parents, past.place.parents))
 			continue;
 		past.changed_by = GetUserNameFromId(GetSessionUserId(), true);
 		changes = lappend_copy(changes, past);
@@ -269,6 +306,30 @@ set_text(Datum *values, bool *nulls, int column, const char *text)
 		values[column] = CStringGetTextDatum(text);
 }
 
+static Datum
+oids_to_array(const List *oids)
+{
+	ArrayBuildState *array = initArrayResult(OIDOID, CurrentMemoryContext, false);
+
+	foreach_oid(oid, oids)
+		accumArrayResult(array, ObjectIdGetDatum(oid), false, OIDOID, CurrentMemoryContext);
+	return makeArrayResult(array, CurrentMemoryContext);
+}
+
+static List *
+oids_from_array(Datum array)
+{
+	List	   *oids = NIL;
+	Datum	   *items;
+	int			count;
+
+	deconstruct_array(DatumGetArrayTypeP(array), OIDOID, sizeof(Oid), true, TYPALIGN_INT, &items,
+					  NULL, &count);
+	for (int i = 0; i < count; i++)
+		oids = lappend_oid(oids, DatumGetObjectId(items[i]));
+	return oids;
+}
+
 static void
 insert_row(const PastPlace *past)
 {
@@ -277,7 +338,7 @@ insert_row(const PastPlace *past)
 	Datum		values[PLACE_COLUMNS] = {
 		[PLACE_CHANGED_AT] = TimestampTzGetDatum(past->changed_at),
 		[PLACE_RELID] = ObjectIdGetDatum(past->place.relid),
-		[PLACE_PARENT] = ObjectIdGetDatum(past->place.parent),
+		[PLACE_PARENTS] = oids_to_array(past->place.parents),
 		[PLACE_IS_REMAPPED] = BoolGetDatum(past->is_remapped)
 	};
 
@@ -295,7 +356,7 @@ is_restored(const Place *before)
 {
 	return session_restores_dump() &&
 		(before->name == NULL ||
-		 (!OidIsValid(before->parent) && get_rel_relispartition(before->relid)));
+		 (before->parents == NIL && get_rel_relispartition(before->relid)));
 }
 
 void
@@ -315,12 +376,26 @@ past_places_record(int64 time_ms)
 	}
 }
 
+void
+past_places_add_gap(TimestampTz until)
+{
+	const PastPlace gap = {.changed_at = until};
+
+	insert_row(&gap);
+}
+
+static Relation
+open_time_index(Relation rel)
+{
+	return index_open(get_relname_relid("past_places_time", RelationGetNamespace(rel)),
+					  AccessShareLock);
+}
+
 /* Returns copies of the tuples whose time compares with a limit as given, oldest first. */
 static List *
 find_tuples(Relation rel, StrategyNumber strategy, RegProcedure comparison, TimestampTz limit)
 {
-	Relation	index = index_open(get_relname_relid("past_places_time", RelationGetNamespace(rel)),
-								   AccessShareLock);
+	Relation	index = open_time_index(rel);
 	List	   *tuples = NIL;
 	ScanKeyData key;
 	SysScanDesc scan;
@@ -354,10 +429,24 @@ decode_row(Relation rel, HeapTuple tuple)
 	past.place.relid = DatumGetObjectId(values[PLACE_RELID]);
 	past.place.schema = get_text(values, nulls, PLACE_SCHEMA);
 	past.place.name = get_text(values, nulls, PLACE_NAME);
-	past.place.parent = DatumGetObjectId(values[PLACE_PARENT]);
+	past.place.parents = oids_from_array(values[PLACE_PARENTS]);
 	past.place.lake_table = get_text(values, nulls, PLACE_LAKE_TABLE);
 	past.is_remapped = DatumGetBool(values[PLACE_IS_REMAPPED]);
 	return past;
+}
+
+TimestampTz
+past_places_last_change(void)
+{
+	Relation	rel = private_table_open("past_places", AccessShareLock);
+	Relation	index = open_time_index(rel);
+	SysScanDesc scan = systable_beginscan_ordered(rel, index, GetActiveSnapshot(), 0, NULL);
+	PastPlace	last = decode_row(rel, systable_getnext_ordered(scan, BackwardScanDirection));
+
+	systable_endscan_ordered(scan);
+	index_close(index, AccessShareLock);
+	table_close(rel, AccessShareLock);
+	return last.changed_at;
 }
 
 /* Returns the time before which rows can be pruned. */
@@ -378,12 +467,13 @@ past_places_since(TimestampTz since)
 	{
 		PastPlace	past = decode_row(rel, tuple);
 
-		if (past.changed_at < pruning_limit())
+		if (!OidIsValid(past.place.relid) || past.changed_at < pruning_limit())
 			ereport(ERROR,
 					errcode(ERRCODE_UNDEFINED_OBJECT),
 					errmsg("history of table names does not go back to %s",
 						   timestamptz_to_str(since)),
-					errdetail("Changes of names and partitions are kept for %d days.", KEPT_DAYS),
+					errdetail("Changes of names and partitions are kept for %d days, and those before a restore or the update to 0.11.0 are unknown.",
+							  KEPT_DAYS),
 					errhint("Choose a later time, or repair the tables one by one."));
 		later = lappend_copy(later, past);
 	}

@@ -1,5 +1,5 @@
 /*
- * The record of the earlier names and parents of lake tables and partitioned tables.
+ * The record of the earlier names and parents of tables.
  *
  * Results are in the current memory context.  They show nothing that pg_class has not shown.
  */
@@ -16,8 +16,8 @@ typedef struct Place
 	Oid			relid;
 	const char *schema;			/* NULL, like the name, if it does not exist */
 	const char *name;
-	Oid			parent;			/* InvalidOid unless it is a partition */
-	const char *lake_table;		/* its UUID or name; NULL for a parent */
+	const List *parents;		/* OIDs, by partitioning or inheritance */
+	const char *lake_table;		/* its UUID or name; NULL for other tables */
 } Place;
 
 /* A row of lake_private.past_places */
@@ -41,9 +41,15 @@ extern void past_places_record(int64 time_ms);
 
 /*
  * Returns the PastPlaces that were left after a time, oldest first, including those of this
- * transaction.  Raises 42704 if some may have been pruned.
+ * transaction.  Raises 42704 if the record does not go back that far.
  */
 extern List *past_places_since(TimestampTz since);
+
+/* Records that the changes up to a time are unknown. */
+extern void past_places_add_gap(TimestampTz until);
+
+/* Returns the time of the newest row in the active snapshot, which must have one. */
+extern TimestampTz past_places_last_change(void);
 
 /* Deletes the rows that are too old to be kept. */
 extern void past_places_prune(void);

@@ -7,7 +7,7 @@
  */
 #include "postgres.h"
 
-#include "utils/lsyscache.h"
+#include "catalog/pg_inherits.h"
 #include "utils/timestamp.h"
 
 #include "base/text.h"
@@ -131,7 +131,7 @@ new_table_check_omission(const LakeRelation *relation, TimestampTz since, const 
 		return;
 
 	/* Its rows may have been moved there, as by lake.archive_partition(). */
-	if (get_rel_relispartition(relation->relid))
+	if (has_superclass(relation->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot undo the changes of partition \"%s\", whose history begins after that time",

@@ -113,8 +113,8 @@ omit_table(UndoneTable *table, const char *reason)
 }
 
 /*
- * Adds the lake partitions that the schema's tables have in other schemas.  Without them, such a
- * table would show a mix of two times.
+ * Adds the lake partitions and children that the schema's tables have in other schemas.  Without
+ * them, such a table would show a mix of two times.
  */
 static List *
 add_outside_partitions(List *relids)
@@ -123,7 +123,7 @@ add_outside_partitions(List *relids)
 
 	foreach_oid(parent, relids)
 	{
-		if (get_rel_relkind(parent) != RELKIND_PARTITIONED_TABLE)
+		if (!has_subclass(parent))
 			continue;
 		foreach_oid(relid, find_all_inheritors(parent, AccessShareLock, NULL))
 		{
