@@ -98,6 +98,7 @@ SELECT peek('a.csv', contents, 'n numeric') FROM unnest(ARRAY[E'tags;n\n1,5;1.20
   E'tags;n\n' || repeat(E'1,5;\n', 1100) || E'1,5;1.200\n', E'price;n\n19,50;1.200\n']) contents;
 SELECT peek('a.csv', E'x;n\n' || x || E';1.200\n') FROM unnest(ARRAY['19,50', '-1,5', '1,05', '1.000,5', E'1.000;1\n1,5']) x;
 SELECT peek('a.csv', E'x;n\n1,5;3\n');
+SELECT peek('a.csv', E'tags;n\n1,25;1.200\n' || tags || ';3.125') FROM unnest(ARRAY['7', '1234']) tags;
 SELECT peek('a.csv', E'tags;n\n' || repeat(E'1,5;3\n', 33000) || E'1,5;1.200\n');
 
 -- Lines that are not data are refused with their cause.
@@ -289,9 +290,41 @@ SELECT option, ways(E'k,n\r\na,1\r\n,\r\nb,2\r\n,\r\n', 'k text, n int', option)
 FROM unnest(ARRAY['', $$, skip_empty_rows 'true'$$, $$, skip_empty_rows 'false'$$, $$, null ''$$]) option;
 SELECT ways(E'1,2\n,\n', 'k int, n int');
 
--- Only a padded title shows a spreadsheet.
+-- A padded title shows a spreadsheet, and so does an empty row above the header.
 SELECT ways(title || E'\nk,n\na,1\n,\n', 'k text, n int', option)
-FROM (VALUES ('Sales,', ''), ('# Sales', ''), ('Sales,', $$, skip_empty_rows 'false'$$)) v (title, option);
+FROM (VALUES ('Sales,', ''), ('# Sales', ''), (',', ''), ('Sales,', $$, skip_empty_rows 'false'$$)) v (title, option);
+
+-- A line of another width is no row, unless it is padded.
+SELECT ways(E'k,n,m\na,1,2\n,\n,,,,\n', 'k text, n int, m int'), ways(E'1,2,3\n,\n', 'k int, n int, m int'),
+  ways(E'k,n,m\na,1,2\n,\n', 'k text, n int, m int', $$, null_padding 'true'$$);
+
+-- Nor is a line that would violate NOT NULL.  The values after it still decide the spelling.
+CREATE FUNCTION declared_ways(path text, columns text, options text = '') RETURNS text LANGUAGE sql AS $$
+  SELECT string_agg(DISTINCT outcome(format(command, here(path), columns, options,
+                                            regexp_replace(options, '(, \w+) ', '\1 = ', 'g'))), ' | ')
+  FROM unnest(ARRAY[
+    'CREATE FOREIGN TABLE t (%2$s) SERVER saved_files OPTIONS (location %1$L, format ''csv'' %3$s)',
+    'CREATE TABLE t (%2$s) USING iceberg WITH (load_from = %1$L %4$s)',
+    'CREATE TABLE t (%2$s); COPY t FROM ''file://%1$s'' (format csv %3$s)']) command
+$$;
+CALL put('required/day=1/a.csv', E'k;n\na;1.200\n;\nb;0,5\n;\n');
+SELECT columns, option, declared_ways('required', columns, option) FROM (VALUES
+  ('k text NOT NULL, n numeric(6,1)', ''),
+  ('k text, n numeric(6,1), day int NOT NULL', ''),
+  ('k text NOT NULL, n numeric(6,1)', $$, null 'NA'$$),
+  ('k text, n numeric(6,1) NOT NULL', $$, null 'NA'$$)) v (columns, option);
+CREATE FUNCTION fill_key() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.k = coalesce(NEW.k, '?'); RETURN NEW; END$$;
+SELECT outcome(format('CREATE TABLE t (k text NOT NULL, n numeric); %s; COPY t FROM %L (format csv %s)',
+  command, 'file://' || here('required'), option))
+FROM (VALUES ('CREATE TRIGGER fill BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION fill_key()', ''),
+  ('', ', force_not_null (k)')) v (command, option);
+CALL put('marked.csv', E'k,n\na,1\n\n,\n');
+SELECT outcome(format('CREATE TABLE t (k text NOT NULL, n int); COPY t FROM %L', 'file://' || here('marked.csv')));
+
+-- What one file shows does not apply to the next.
+CALL put('mixed/1.csv', E',\nk,n\na,1\n,\n');
+CALL put('mixed/2.csv', E'k,n\nb,2\n,\n');
+SELECT declared_ways('mixed', 'k text, n int');
 
 -- The hint works for a table that existed before such a file.
 CALL put('unused/1.csv', E'k,n\na,1\n');
@@ -311,6 +344,21 @@ FROM (VALUES ('n', 'p.csv', '(skip_empty_rows)'), ('n', 'p.csv', '(skip_empty_ro
   ('m', 'p.json', '')) v (name, path, options);
 SELECT replace(outcome(format($$CREATE TABLE t (id int, buyer int) USING iceberg; COPY t FROM %L (format 'json')$$,
   'file://' || here('moved_json'))), here(''), '');
+
+CALL put('sheet.csv', E',\nk,n\n' || repeat(E'a,1\n,\n,,\n', 200));
+CALL put('keyed.csv', E'k,n\n' || repeat(E'a,1\n,\n', 200));
+SELECT declared_ways('sheet.csv', 'k text, n int'), declared_ways('keyed.csv', 'k text NOT NULL, n int');
+
+-- The old name of a key can be rare or absent at the start of its file.
+CALL put('late_key/2.json', '{"id": 3, "customer": 7}');
+CREATE FUNCTION late_key(first text, command text) RETURNS text LANGUAGE sql AS $$
+  CALL put('late_key/1.json', first || repeat(E'{"id": 1}\n', 250) || repeat(E'{"id": 2, "buyer": 7}\n', 300));
+  SELECT replace(outcome(format(command, here('late_key'))), here(''), '')
+$$;
+SELECT late_key(first, command), count(*) FROM unnest(ARRAY['', '{"id": 0, "buyer": 7}']) first, unnest(ARRAY[
+  $$CREATE TABLE t (id int, buyer int) USING iceberg; COPY t FROM 'file://%s' (format 'json')$$,
+  $$CREATE FOREIGN TABLE t (id int, buyer int) SERVER saved_files OPTIONS (location %L, format 'json')$$]) command
+GROUP BY 1;
 
 -- A file is judged as a whole, although each worker sees only parts of it.
 CALL put('sorted_json/1.json', repeat(E'{"id": 1, "x": 1}\n', 300) || '{"id": 2, "buyer": 7}');

@@ -170,6 +170,18 @@ use_date_order(CopyReader *reader, const Spelling *spelling)
 						   TupleDescAttr(parser->rel->rd_att, attnum - 1)->atttypid, spelling);
 }
 
+/* Would a null for an attribute fail?  A trigger, also one of a partition, could replace it. */
+static bool
+rejects_null(CopyFromState parser, int index)
+{
+	Relation	rel = parser->rel;
+
+	return TupleDescAttr(rel->rd_att, index)->attnotnull &&
+		!parser->opts.force_notnull_flags[index] &&
+		rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE &&
+		(rel->trigdesc == NULL || !rel->trigdesc->trig_insert_before_row);
+}
+
 void
 copy_reader_use_text_rows(CopyReader *reader)
 {
@@ -191,9 +203,11 @@ copy_reader_use_text_rows(CopyReader *reader)
 	for (int i = 0; i < count; i++)
 	{
 		int			index = list_nth_int(parser->attnumlist, i) - 1;
+		Oid			type = TupleDescAttr(parser->rel->rd_att, index)->atttypid;
 
-		text_rows_request(reader->text, i, TupleDescAttr(parser->rel->rd_att, index)->atttypid,
-						  reader->is_inferred);
+		text_rows_request(reader->text, i, type, reader->is_inferred);
+		if (rejects_null(parser, index))
+			text_rows_require(reader->text, i, type);
 	}
 	use_date_order(reader, &reader->text->spelling.known);
 }
@@ -379,10 +393,7 @@ copy_reader_begin(CopyReader *reader, const CopyChunk *chunk, const FieldMap *ma
 		reader->file.is_inline = chunk->name[0] == '\0';
 		text_rows_begin(reader->text, name_to_lake(chunk->name));
 		if (chunk->is_continuation)
-		{
-			reader->text->map = *map;
-			reader->file.is_spaced = map->is_spaced;
-		}
+			text_rows_resume(reader->text, map);
 	}
 	else if (reader->format == COPY_FILE_PARQUET)
 		copy_parquet_begin(reader->parquet);

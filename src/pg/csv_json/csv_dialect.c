@@ -160,8 +160,7 @@ read_lines(void *arg)
 	TextFile   *file = text_file_open(trial->store, trial->source, false, trial->options);
 	ErrorContextCallback callback = {error_context_stack, text_file_error_context, file};
 
-	if (file->empty_rows == EMPTY_ROWS_REFUSE)
-		file->empty_rows = EMPTY_ROWS_SKIP;
+	text_file_ignore_empty_rows(file);
 	error_context_stack = &callback;
 	while (trial->lines < TRIAL_LINES && text_file_next(file, true))
 		add_line(trial, file);

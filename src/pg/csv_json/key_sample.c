@@ -31,8 +31,8 @@ struct KeySample
 	List	   *files;			/* the SampledFile of each evenly spaced one */
 
 	/*
-	 * By the name of each column that those lack, the first SampledFile that
-	 * has it, or no_file
+	 * By the name of a column that is not usual in those, all keys of the
+	 * first file that has it, as a SampledFile, or no_file
 	 */
 	BytesMap	suppliers;
 	bool		is_taken;
@@ -124,15 +124,13 @@ count_column(const SampledFile *file, const char *column)
 	return found;
 }
 
-/* Returns the sampled files that have a column, or else what the search for it has found. */
+/* Returns the sampled files that have a column, with the one that a search for it has found. */
 static List *
 files_with(const KeySample *sample, const char *column)
 {
 	SampledFile *supplier = bytes_map_find(&sample->suppliers, text_as_bytes(column));
-	List	   *files = NIL;
+	List	   *files = supplier != NULL ? list_make1(supplier) : NIL;
 
-	if (supplier != NULL)
-		return list_make1(supplier);
 	foreach_ptr(SampledFile, file, sample->files)
 	{
 		if (count_column(file, column).count > 0)
@@ -141,15 +139,55 @@ files_with(const KeySample *sample, const char *column)
 	return files;
 }
 
-/* Returns the columns that the finished file and the sample lack, and that need a search. */
+/* Do most records of one of some files have a column? */
+static bool
+is_usual(List *files, const char *column)
+{
+	foreach_ptr(const SampledFile, file, files)
+	{
+		if (2 * count_column(file, column).count > file->records)
+			return true;
+	}
+	return false;
+}
+
+/* Returns those of some keys that none of some files has. */
+static List *
+keys_absent_from(List *files, List *keys)
+{
+	List	   *absent = NIL;
+
+	foreach_ptr(KeyCount, key, keys)
+	{
+		bool		is_absent = true;
+
+		foreach_ptr(const SampledFile, file, files)
+			is_absent &= bytes_map_find(&file->keys->by_name, text_as_bytes(key->name)) == NULL;
+		if (is_absent)
+			absent = lappend(absent, key);
+	}
+	return absent;
+}
+
+/*
+ * Returns the columns that the finished file lacks, and that need a search.  One that is rare in
+ * the sample can be usual in later records.
+ */
 static List *
 unknown_columns(const KeySample *sample, const TextRows *rows)
 {
+	List	   *rivals = json_fields_usual_unused_keys(rows->json);
 	List	   *columns = NIL;
 
 	for (int i = 0; i < rows->count; i++)
 	{
-		if (text_rows_file_lacks(rows, i) && files_with(sample, rows->keys[i]) == NIL)
+		List	   *companions;
+
+		if (!text_rows_file_lacks(rows, i) ||
+			bytes_map_find(&sample->suppliers, text_as_bytes(rows->keys[i])) != NULL)
+			continue;
+		companions = files_with(sample, rows->keys[i]);
+		if (!is_usual(companions, rows->keys[i]) && keys_absent_from(companions, rivals) != NIL)
 			columns = lappend(columns, rows->keys[i]);
 	}
 	return columns;
@@ -174,7 +212,7 @@ search_files(KeySample *sample, List *columns, const TextSurvey *survey)
 	for (int i = 0; survey->files.count > 1 && i < survey->files.count && columns != NIL; i++)
 	{
 		LakeArena  *arena = lake_arena_create(sample->arena, "lake sampled keys");
-		SampledFile *file = sample_file(arena, survey, &survey->files.files[i], false);
+		SampledFile *file = sample_file(arena, survey, &survey->files.files[i], true);
 		List	   *missing = NIL;
 
 		foreach_ptr(char, column, columns)
@@ -240,23 +278,15 @@ find_new_name(const KeySample *sample, const char *column, List *rivals)
 {
 	List	   *companions = files_with(sample, column);
 	uint32		kinds = 0;
-	bool		is_usual = false;
 
+	if (!is_usual(companions, column))
+		return NULL;
 	foreach_ptr(const SampledFile, file, companions)
-	{
-		KeyCount	found = count_column(file, column);
-
-		kinds |= found.kinds;
-		is_usual |= 2 * found.count > file->records;
-	}
-	foreach_ptr(const KeyCount, rival, is_usual ? rivals : NIL)
+		kinds |= count_column(file, column).kinds;
+	foreach_ptr(const KeyCount, rival, keys_absent_from(companions, rivals))
 	{
 		/* If the sample has only nulls, the column could be of any kind. */
-		bool		is_renamed = kinds == 0 || (rival->kinds & kinds) != 0;
-
-		foreach_ptr(const SampledFile, file, companions)
-			is_renamed &= bytes_map_find(&file->keys->by_name, text_as_bytes(rival->name)) == NULL;
-		if (is_renamed)
+		if (kinds == 0 || (rival->kinds & kinds) != 0)
 			return rival->name;
 	}
 	return NULL;

@@ -2,9 +2,9 @@
  * Recognizing a JSON key that some files have renamed.
  *
  * Any key can be rare, so a file without one proves nothing.  Such a file is compared with a sample
- * of the others, which is taken only then.  If the sample lacks the column too, it is compared
- * with the first file that has it.  So the outcome does not depend on which files a process has
- * read before.
+ * of the others, which is taken only then.  If the column is rare or absent there, the sample
+ * is extended by the whole of the first file that has it.  So the outcome does not depend on which
+ * files a process has read before.
  */
 #ifndef LAKE_KEY_SAMPLE_H
 #define LAKE_KEY_SAMPLE_H
@@ -23,7 +23,7 @@ extern bool key_sample_is_needed(const TextRows *rows);
 /* Must more files be read before the finished one can be compared? */
 extern bool key_sample_is_incomplete(const KeySample *sample, const TextRows *rows);
 
-/* Reads the first records of those files.  Bad data ends a file. */
+/* Reads those files.  Bad data ends a file. */
 extern void key_sample_complete(KeySample *sample, const TextRows *rows, const TextSurvey *survey);
 
 /* If rows has read only a part of its file, must the whole file be read to confirm an error? */

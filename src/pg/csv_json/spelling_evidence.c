@@ -123,12 +123,15 @@ note_ambiguous(SpellingEvidence *evidence, const EvidenceSource *source, Spelled
 	}
 }
 
-static inline bool
-is_small_integer(const char *text)
+static inline void
+note_integer(KindEvidence *evidence, const char *text)
 {
 	size_t		digits = strspn(text += *text == '-', DIGITS);
 
-	return digits > 0 && digits <= 3 && text[digits] == '\0';
+	if (digits == 0 || text[digits] != '\0')
+		return;
+	evidence->has_integer = true;
+	evidence->has_small_integer = digits <= 3;
 }
 
 const char *
@@ -140,7 +143,7 @@ spelling_evidence_add(SpellingEvidence *evidence, const EvidenceSource *source, 
 	if (text[strspn(text, " ")] == '\0')
 		return "";
 	if (!evidence->kinds[SPELLED_NUMBER].has_small_integer && !source->spelling.assumes_point)
-		evidence->kinds[SPELLED_NUMBER].has_small_integer = is_small_integer(text);
+		note_integer(&evidence->kinds[SPELLED_NUMBER], text);
 	for (SpelledKind kind = 0; kind < SPELLED_KINDS; kind++)
 	{
 		KindEvidence *own = &evidence->kinds[kind];
@@ -187,8 +190,10 @@ spelling_evidence_merge(SpellingEvidence *all, const SpellingEvidence *evidence,
 			total->contrary = first_witness(total->contrary, own->decisive, column);
 		else if (own->refuted != 0)
 		{
+			/* A program that writes amounts as 1,25 would not write 7. */
 			total->refuted |= own->refuted;
-			total->is_conclusive |= own->is_conclusive || !own->has_other_scale;
+			total->is_conclusive |= own->is_conclusive ||
+				(!own->has_other_scale && !own->has_integer);
 		}
 		else
 			total->dependent = first_witness(total->dependent, own->dependent, column);

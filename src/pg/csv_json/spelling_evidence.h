@@ -37,6 +37,7 @@ typedef struct KindEvidence
 	/* For columns that could have lists or codes; see note_form() */
 	bool		is_conclusive;	/* are the values certainly numbers? */
 	bool		has_other_scale;	/* is any unlike an amount? */
+	bool		has_integer;	/* has any no separator? */
 	char		separator;		/* the first point or comma, or 0 */
 	Witness    *dependent;		/* the first that needs another column */
 } KindEvidence;

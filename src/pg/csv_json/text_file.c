@@ -213,6 +213,13 @@ text_file_open(ObjectStore *store, const MatchedFile *source, bool is_json, List
 	return file;
 }
 
+void
+text_file_ignore_empty_rows(TextFile *file)
+{
+	if (file->empty_rows == EMPTY_ROWS_DEFAULT)
+		file->empty_rows = EMPTY_ROWS_SKIP;
+}
+
 /*
  * COPY accepts quotes anywhere in a field.  It would drop those of the unquoted values 5" and 6",
  * and join all lines between them.  RFC 4180, section 2, forbids such fields.
@@ -341,26 +348,37 @@ read_json(TextFile *file)
 	return is_found;
 }
 
+static inline bool
+has_only_delimiters(const TextFile *file)
+{
+	char		accepted[] = {file->copy->opts.delim[0], file->is_spaced ? ' ' : '\0', '\0'};
+
+	return strspn(file->line, accepted) == file->line_len;
+}
+
 /* Does a line hold no row?  Raises an error if that is unclear; see EmptyRows. */
 static inline bool
 is_blank(const TextFile *file, bool follows_empty)
 {
 	const char *line = file->line;
-	char		delimiter = file->copy->opts.delim[0];
 
-	if (line[0] != '\0' && line[0] != ' ' && line[0] != delimiter)
+	if (line[0] != '\0' && line[0] != ' ' && line[0] != file->copy->opts.delim[0])
 		return false;
 	if (file->field_count <= 1)
 		return strspn(line, " ") == file->line_len;
-	if (strspn(line, (char[]) {delimiter, file->is_spaced ? ' ' : '\0', '\0'}) != file->line_len)
+	if (!has_only_delimiters(file))
 		return false;
-	if (file->empty_rows == EMPTY_ROWS_REFUSE && !follows_empty)
+	if (file->empty_rows != EMPTY_ROWS_DEFAULT)
+		return file->empty_rows == EMPTY_ROWS_SKIP;
+	if (file->width > 0 && file->field_count != file->width && !file->pads_lines)
+		return true;
+	if (!follows_empty && !file->excludes_null_rows)
 		ereport(ERROR,
 				errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
 				errmsg("line has only delimiters"),
 				errdetail("It could be an empty row of a spreadsheet, or a row of nulls."),
 				errhint("Set the option skip_empty_rows to true to omit such lines, or to false to read them as rows."));
-	return file->empty_rows == EMPTY_ROWS_SKIP;
+	return !follows_empty;
 }
 
 /* Removes the space after each delimiter. */
@@ -405,15 +423,18 @@ text_file_next_header(TextFile *file)
 	EmptyRows	below_header = file->empty_rows;
 	bool		is_found;
 
-	/* No row can be above the header. */
-	if (below_header == EMPTY_ROWS_REFUSE)
-		file->empty_rows = EMPTY_ROWS_SKIP;
+	/* Only a spreadsheet has a line of delimiters above its header. */
+	if (below_header == EMPTY_ROWS_DEFAULT)
+		file->empty_rows = EMPTY_ROWS_KEEP;
 	file->is_spaced = false;
-	is_found = text_file_next(file, true);
+	while ((is_found = text_file_next(file, true)) && below_header == EMPTY_ROWS_DEFAULT &&
+		   has_only_delimiters(file))
+		file->excludes_null_rows = true;
 	file->empty_rows = below_header;
 	if (!is_found)
 		return false;
 	file->header_line = text_file_line(file);
+	file->width = file->field_count;
 	file->is_spaced = file->field_count > 1;
 	for (int i = 1; i < file->field_count; i++)
 		file->is_spaced &= file->fields[i] != NULL && file->fields[i][0] == ' ';

@@ -25,12 +25,12 @@
 
 /*
  * What to do with a line of only delimiters.  A spreadsheet saves an unused row that way, and COPY
- * and pandas write a row of nulls that way.
+ * and pandas write a row of nulls that way.  By default, the line is a row if it follows an empty
+ * line, as in our exports.  Otherwise it is skipped if it cannot be a row, and else refused.
  */
 typedef enum EmptyRows
 {
-	EMPTY_ROWS_REFUSE,			/* unless it follows an empty line, where our
-								 * exports put a row of nulls */
+	EMPTY_ROWS_DEFAULT,
 	EMPTY_ROWS_SKIP,
 	EMPTY_ROWS_KEEP
 } EmptyRows;
@@ -47,6 +47,8 @@ typedef struct TextFile
 	const char *column;			/* for text_file_error_context() */
 	const char *value;			/* likewise */
 	EmptyRows	empty_rows;
+	bool		excludes_null_rows; /* for EMPTY_ROWS_DEFAULT */
+	int			width;			/* likewise, the fields of a row, or 0 */
 	JsonStream	json;
 	bool		is_partial;		/* does the input end before the file does? */
 	bool		is_spaced;		/* does a space follow each delimiter? */
@@ -93,13 +95,16 @@ extern TextFile *text_file_open(ObjectStore *store, const MatchedFile *source, b
 extern void text_file_attach(TextFile *file, struct CopyFromStateData *copy, bool is_json,
 							 List *options);
 
+/* Makes a reader that only examines values pass over lines of only delimiters, which have none. */
+extern void text_file_ignore_empty_rows(TextFile *file);
+
 /* Is the option null explicitly empty?  That makes EMPTY_ROWS_KEEP the default. */
 extern bool text_file_keeps_unused_rows(List *options);
 
 /* Returns the number of the current line. */
 extern uint64 text_file_line(const TextFile *file);
 
-/* Like text_file_next(), for a header.  Sets is_spaced. */
+/* Like text_file_next(), for a header.  Sets is_spaced, width and maybe excludes_null_rows. */
 extern bool text_file_next_header(TextFile *file);
 
 /*

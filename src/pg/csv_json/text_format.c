@@ -101,8 +101,9 @@ describe_attributes(StringInfo text, Oid relid)
 	{
 		Oid			type = attribute->atttypid;
 
-		appendStringInfo(text, "%d %s %u %d %s",
+		appendStringInfo(text, "%d %s %u %d %d %s",
 						 attribute->attnum, NameStr(attribute->attname), type, attribute->atttypmod,
+						 attribute->attnotnull,
 						 nodeToString(GetForeignColumnOptions(relid, attribute->attnum)));
 		while (OidIsValid(get_base_element_type(type)))
 			type = get_base_element_type(type);
@@ -170,6 +171,7 @@ add_column(TextTable *table, Form_pg_attribute attribute, int32 *last_id)
 	column->name = NameStr(attribute->attname);
 	column->key = key != NULL ? pstrdup(key) : column->name;
 	column->typmod = attribute->atttypmod;
+	column->is_not_null = attribute->attnotnull;
 	column->type = getBaseTypeAndTypmod(attribute->atttypid, &column->typmod);
 	*field = (LakeField) {.id = attribute->attnum, .name = name_to_lake(column->name),
 						  .type = field_type(column)};

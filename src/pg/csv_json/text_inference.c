@@ -226,6 +226,8 @@ sample_lines(TextSample *sample, TextFile *file)
 			json_record_visit(file->line, file->line_len, add_member, sample);
 		else
 			add_fields(sample, file, columns, width);
+		if (!sample->has_header)
+			file->width = sample->count;
 		bytes -= file->line_len;
 		MemoryContextReset(line_context);
 	}
@@ -312,6 +314,7 @@ sample_files(ObjectStore *store, FileList files, int sample_size, bool is_json, 
 		const MatchedFile *source = &files.files[i == 0 ? 0 : i * (files.count - 1) / (count - 1)];
 		LakeErrorContext error_context;
 		MemoryContext caller;
+		TextFile   *file;
 
 		if (!is_json && count == 1)
 			source = csv_dialect_choose_file(store, files, options);
@@ -326,7 +329,10 @@ sample_files(ObjectStore *store, FileList files, int sample_size, bool is_json, 
 		sample->source = (EvidenceSource) {text_spelling_of(sample->options), CurrentMemoryContext,
 										   source->location};
 		caller = MemoryContextSwitchTo((MemoryContext) lake_arena_create(NULL, "lake sample"));
-		sample_lines(sample, text_file_open(store, source, is_json, sample->options));
+		file = text_file_open(store, source, is_json, sample->options);
+		if (declared != NIL)
+			text_file_ignore_empty_rows(file);
+		sample_lines(sample, file);
 		MemoryContextDelete(MemoryContextSwitchTo(caller));
 		lake_context_pop(&error_context);
 	}

@@ -23,6 +23,7 @@ typedef struct RowColumn
 	Oid			type;			/* InvalidOid unless it is requested */
 	bool		is_inferred;
 	bool		is_empty_null;	/* has the type no value for ""? */
+	bool		rejects_empty;	/* would an empty field violate NOT NULL? */
 	bool		is_spelled;		/* does kind apply? */
 	SpelledKind kind;
 	bool		is_integer;
@@ -43,12 +44,29 @@ text_rows_create(TextFile *file, int count, char *const *keys, List *options)
 	rows->spelling = text_spelling_of(options);
 	rows->is_header_exact = strings_equal(header, "match");
 	rows->has_header = rows->is_header_exact || strings_equal(header, "true");
+	rows->has_null_option = options_find_local(options, "null") != NULL;
 	rows->count = count;
 	rows->keys = keys;
 	rows->values = palloc_array(char *, count);
 	rows->columns = palloc0_array(RowColumn, count);
 	rows->file_context = (MemoryContext) lake_arena_create(NULL, "lake directory values");
 	return rows;
+}
+
+static bool
+lacks_empty_value(Oid type)
+{
+	TYPCATEGORY category = TypeCategory(type);
+
+	return category == TYPCATEGORY_NUMERIC || category == TYPCATEGORY_DATETIME ||
+		category == TYPCATEGORY_TIMESPAN || category == TYPCATEGORY_BOOLEAN ||
+		getBaseType(type) == UUIDOID;
+}
+
+void
+text_rows_require(TextRows *rows, int index, Oid type)
+{
+	rows->columns[index].rejects_empty = !rows->has_null_option || lacks_empty_value(type);
 }
 
 void
@@ -60,8 +78,7 @@ text_rows_request(TextRows *rows, int index, Oid type, bool is_inferred)
 	column->type = getBaseType(type);
 	column->is_inferred = is_inferred;
 	column->is_time = category == TYPCATEGORY_DATETIME || category == TYPCATEGORY_TIMESPAN;
-	column->is_empty_null = category == TYPCATEGORY_NUMERIC || column->is_time ||
-		category == TYPCATEGORY_BOOLEAN || column->type == UUIDOID;
+	column->is_empty_null = lacks_empty_value(type);
 	column->is_spelled = text_spelling_kind(column->type, &column->kind);
 	column->is_integer = column->type == INT2OID || column->type == INT4OID ||
 		column->type == INT8OID;
@@ -134,13 +151,25 @@ text_rows_begin(TextRows *rows, const char *location)
 	if (rows->file->is_json && rows->json == NULL)
 		rows->json = describe_json(rows);
 	rows->map.is_known = rows->file->is_json;
-	rows->file->is_spaced = false;
+	rows->file->is_spaced = rows->file->excludes_null_rows = false;
+	rows->file->width = 0;
 	MemoryContextReset(rows->file_context);
 	MemoryContextSwitchTo(rows->file_context);
 	read_directories(rows, location);
+	for (const RowColumn *column = rows->columns; column < rows->columns + rows->count; column++)
+		rows->file->excludes_null_rows |= column->rejects_empty && !column->has_directory;
 	if (rows->json != NULL)
 		json_fields_begin_file(rows->json);
 	MemoryContextSwitchTo(caller);
+}
+
+void
+text_rows_resume(TextRows *rows, const FieldMap *map)
+{
+	rows->map = *map;
+	rows->file->is_spaced = map->is_spaced;
+	rows->file->excludes_null_rows |= map->excludes_null_rows;
+	rows->file->width = map->width;
 }
 
 int
@@ -247,6 +276,7 @@ map_by_name(TextRows *rows)
 	check_unmatched(rows, names, width);
 	rows->map.width = width;
 	rows->map.is_spaced = rows->file->is_spaced;
+	rows->map.excludes_null_rows = rows->file->excludes_null_rows;
 	rows->map.is_known = true;
 }
 
@@ -258,9 +288,10 @@ map_by_position(TextRows *rows)
 	FieldMap   *map = &rows->map;
 
 	map->width = 0;
-	map->is_spaced = false;
+	map->is_spaced = map->excludes_null_rows = false;
 	for (int i = 0; i < rows->count; i++)
 		map->positions[i] = has_all || !rows->columns[i].has_directory ? map->width++ : -1;
+	rows->file->width = map->width;
 	map->is_known = true;
 }
 

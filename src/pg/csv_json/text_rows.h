@@ -19,6 +19,7 @@ typedef struct FieldMap
 {
 	bool		is_known;
 	bool		is_spaced;		/* see TextFile */
+	bool		excludes_null_rows; /* likewise */
 	int			width;			/* the number of fields */
 	int16		positions[MaxHeapAttributeNumber];	/* of each column, or -1 */
 } FieldMap;
@@ -47,6 +48,7 @@ typedef struct TextRows
 	JsonFields *json;
 	bool		has_header;
 	bool		is_header_exact;	/* for HEADER MATCH */
+	bool		has_null_option;
 	MemoryContext file_context;
 } TextRows;
 
@@ -59,8 +61,14 @@ extern TextRows *text_rows_create(TextFile *file, int count, char *const *keys, 
 /* Asks for the values of a column.  Only such columns can cause errors. */
 extern void text_rows_request(TextRows *rows, int index, Oid type, bool is_inferred);
 
-/* Starts a file at a UTF-8 location.  To start after its first line, set map afterwards. */
+/* Says that a column cannot be null, so that a line of only delimiters may be no row. */
+extern void text_rows_require(TextRows *rows, int index, Oid type);
+
+/* Starts a file at a UTF-8 location. */
 extern void text_rows_begin(TextRows *rows, const char *location);
+
+/* After that, continues in the middle of the file, with the map that its start has given. */
+extern void text_rows_resume(TextRows *rows, const FieldMap *map);
 
 /* Returns the number of columns that no directory of the current file supplies. */
 extern int	text_rows_count_stored(const TextRows *rows);

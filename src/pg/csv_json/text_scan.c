@@ -155,6 +155,14 @@ begin_file(TextScan *scan)
 	scan->text = text_rows_create(scan->file, count, keys, table->options);
 	scan->text->spelling.survey = survey_file;
 	scan->text->spelling.survey_arg = scan;
+	for (int i = 0, position = 0; i < table->column_count; i++)
+	{
+		const DeclaredColumn *column = &table->columns[i];
+
+		if (column->is_not_null && column->source == SOURCE_CONTENTS)
+			text_rows_require(scan->text, position, column->type);
+		position += is_in_records(table, column);
+	}
 	for (int i = 0; i < scan->schema.field_count; i++)
 	{
 		const DeclaredColumn *column = scan->columns[i].declared;

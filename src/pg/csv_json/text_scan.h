@@ -23,6 +23,7 @@ typedef struct DeclaredColumn
 	Oid			type;			/* not a domain */
 	int32		typmod;
 	bool		is_inferred;	/* does inferred_type_check() apply? */
+	bool		is_not_null;
 	ColumnSource source;
 	int			partition;		/* for SOURCE_DIRECTORY, an index or -1 */
 } DeclaredColumn;

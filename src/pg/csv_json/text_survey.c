@@ -111,6 +111,7 @@ read_file(void *arg)
 	int64		lines = 0;
 	int64		bytes = 0;
 
+	text_file_ignore_empty_rows(file);
 	begin_rows(state, file);
 	error_context_stack = &callback;
 	MemoryContextSwitchTo(line_context);
