@@ -142,7 +142,8 @@ COMMENT ON TABLE lake_private.key_summaries IS
 CREATE TABLE lake_private.cold_versions (
   target oid NOT NULL,
   generation bigint NOT NULL,
-  metadata_location text NOT NULL
+  metadata_location text NOT NULL,
+  violation text
 );
 COMMENT ON TABLE lake_private.cold_versions IS
   'internal: the last version of a mirror whose cold rows no other engine has changed';
@@ -153,12 +154,18 @@ CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") 
 COMMENT ON FUNCTION lake_private.key_boundary IS
   'internal: like tiering_boundary, but returns -infinity if no old row has a key';
 
-CREATE FUNCTION lake_private.recall_conflicts(internal, "any") RETURNS boolean
+CREATE FUNCTION lake_private.recall_conflicts(internal, "any", oid, boolean) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake_private.recall_conflicts IS
   'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';
 
 GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
+
+CREATE FUNCTION lake_private.guard(oid) RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_guard' LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.guard IS
+  'internal: stops a query that would miss cold rows because the library is not preloaded';
+GRANT EXECUTE ON FUNCTION lake_private.guard TO PUBLIC;
 
 CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_tier_counts'
@@ -255,3 +262,17 @@ CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
 ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
   'makes mirrors follow CREATE and ALTER commands';
+
+--
+-- Transparent tables
+--
+
+ALTER TABLE lake_private.mirror_state ADD restore smallint, ADD dumped_rows bigint;
+ALTER TABLE lake.mirror_dump ADD row_count bigint;
+
+CREATE FUNCTION lake_private.update_tiering() RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_update_tiering' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.update_tiering() IS
+  'internal: gives transparent tables their guards and gap partitions';
+SELECT lake_private.update_tiering();
+DROP FUNCTION lake_private.update_tiering();

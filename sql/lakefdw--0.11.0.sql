@@ -1554,7 +1554,9 @@ CREATE TABLE lake_private.mirror_state (
   resume_at timestamptz,
   expired_at timestamptz,
   evicted_refresh bigint,
-  eviction bigint
+  eviction bigint,
+  restore smallint,
+  dumped_rows bigint
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
@@ -1574,7 +1576,8 @@ COMMENT ON TABLE lake_private.key_summaries IS
 CREATE TABLE lake_private.cold_versions (
   target oid NOT NULL,
   generation bigint NOT NULL,
-  metadata_location text NOT NULL
+  metadata_location text NOT NULL,
+  violation text
 );
 COMMENT ON TABLE lake_private.cold_versions IS
   'internal: the last version of a mirror whose cold rows no other engine has changed';
@@ -1711,12 +1714,18 @@ CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") 
 COMMENT ON FUNCTION lake_private.key_boundary IS
   'internal: like tiering_boundary, but returns -infinity if no old row has a key';
 
-CREATE FUNCTION lake_private.recall_conflicts(internal, "any") RETURNS boolean
+CREATE FUNCTION lake_private.recall_conflicts(internal, "any", oid, boolean) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake_private.recall_conflicts IS
   'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';
 
 GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
+
+CREATE FUNCTION lake_private.guard(oid) RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_guard' LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.guard IS
+  'internal: stops a query that would miss cold rows because the library is not preloaded';
+GRANT EXECUTE ON FUNCTION lake_private.guard TO PUBLIC;
 
 CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_tier_counts'
@@ -1805,7 +1814,8 @@ CREATE TABLE lake.mirror_dump (
   refresh bigint,
   eviction bigint,
   stale text,
-  entries text[]
+  entries text[],
+  row_count bigint
 );
 CREATE TABLE lake.schema_origins (LIKE lake_private.schema_origins,
   CONSTRAINT is_empty CHECK (false));

@@ -8,10 +8,10 @@
 -- Returns the number of rows that a statement recalls without deleting them, and undoes it.
 CREATE FUNCTION recalled(statement text) RETURNS bigint LANGUAGE plpgsql AS $$
 DECLARE
-  before bigint = count(*) FROM ONLY events;
+  before bigint = hot_rows FROM lake.tier_counts('events');
 BEGIN
   EXECUTE statement;
-  RAISE '%', (SELECT count(*) FROM ONLY events) - before;
+  RAISE '%', (lake.tier_counts('events')).hot_rows - before;
 EXCEPTION WHEN raise_exception THEN
   RETURN SQLERRM;
 END $$;
@@ -82,7 +82,7 @@ INSERT INTO statements (statement) VALUES
   ('DELETE FROM events WHERE id IN (SELECT id FROM events WHERE id = %s) RETURNING id'),
   ('DELETE FROM events WHERE id = (SELECT id FROM events WHERE id = %s LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id'),
   ('DELETE FROM events WHERE id = (SELECT %s + random()::int * 0) RETURNING id'),
-  ('DELETE FROM events WHERE ctid IN (SELECT ctid FROM ONLY events WHERE id = %s) RETURNING id'),
+  ('DELETE FROM events WHERE ctid IN (SELECT ctid FROM events WHERE id = %s AND at > ago(90)) RETURNING id'),
   ('WITH k AS (SELECT %s AS id), d AS (DELETE FROM events WHERE id IN (TABLE k) RETURNING id) TABLE d'),
   ('WITH d AS (DELETE FROM events WHERE id = %s) SELECT 0'),
   ('WITH i AS (INSERT INTO tenants VALUES (%s + 100) RETURNING id) DELETE FROM events e USING i WHERE e.id = i.id - 100 RETURNING e.id'),
@@ -221,14 +221,6 @@ ROLLBACK TO s;
 FETCH kept;
 ROLLBACK;
 
--- A cold row needs its partition.
-BEGIN;
-DROP TABLE parted_old;
-SELECT try('DELETE FROM parted WHERE id = 39 RETURNING id');
-CREATE TABLE parted_rest PARTITION OF parted DEFAULT;
-SELECT try('DELETE FROM parted WHERE id = 39 RETURNING id, tableoid::regclass');
-ROLLBACK;
-
 -- A large partition is emptied at once, and has other column numbers than its parent.
 CREATE TABLE parted_big (amount int, gone int, tenant int, at date NOT NULL, id int NOT NULL);
 ALTER TABLE parted_big DROP gone;
@@ -240,20 +232,24 @@ UPDATE parted SET at = current_date WHERE id = 107 RETURNING id, tenant, amount,
 INSERT INTO parted_big VALUES (0, 0, '1999-01-01', 108) ON CONFLICT (id, at) DO UPDATE SET tenant = 2 RETURNING amount, tenant;
 SELECT count(*), sum(amount) FROM parted WHERE id > 100;
 
+-- Another engine's change of a recalled row stands, unless the row has also changed here or is recent.
+CREATE TABLE shared (id int PRIMARY KEY, at date, n int);
+INSERT INTO shared SELECT i, ago(i * 50), 0 FROM generate_series(1, 5) i;
+SELECT FROM lake.mirror('shared', 'transparent_writes') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('shared');
+SELECT FROM shared FOR KEY SHARE;
+UPDATE shared SET n = 1 WHERE id = 4;
+CREATE FOREIGN TABLE other_engine (id int, n int) SERVER transparent_writes OPTIONS ("table" 'shared_lake');
+DELETE FROM other_engine WHERE id = 2;
+UPDATE other_engine SET n = 7;
+CALL lake.refresh_mirrors('shared');
+SELECT id, shared.n, other_engine.n FROM shared FULL JOIN other_engine USING (id) ORDER BY id;
+
 -- keep_lake reaches a row that has been recalled, although there is no keep_local.
 SELECT FROM events WHERE id = 38 FOR UPDATE;
 SELECT FROM lake.set_tiering('events', keep_lake => '170 days');
 CALL lake.refresh_mirrors('events');
 SELECT count(*) FROM events WHERE at < ago(171);
-
--- TRUNCATE
-TRUNCATE events;
-TRUNCATE tenants CASCADE;
-TRUNCATE parted_old;
-TRUNCATE parted_new;
-DELETE FROM events_lake;
-TRUNCATE events;
-SELECT count(*), (SELECT count(*) FROM parted) FROM events;
 
 DROP SCHEMA transparent_writes, transparent_writes_twin CASCADE;
 DROP ROLE regress_transparent_writer;

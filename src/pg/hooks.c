@@ -9,6 +9,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -45,6 +46,7 @@
 #include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/ddl/whole_restore.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -52,11 +54,18 @@
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
+#include "pg/mirror/tiering/cold_truncate.h"
+#include "pg/mirror/tiering/gap_partition.h"
+#include "pg/mirror/tiering/set_tiering.h"
 #include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
+#include "pg/mirror/transparent/cold_constraints.h"
+#include "pg/mirror/transparent/dump_access.h"
+#include "pg/mirror/transparent/early_validation.h"
 #include "pg/mirror/transparent/expand_tables.h"
 #include "pg/mirror/transparent/recheck_node.h"
+#include "pg/mirror/transparent/reference_recall.h"
 #include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/whole_table.h"
@@ -84,7 +93,7 @@
 #include "pg/table_syntax/table_statements.h"
 #include "pg/transaction/key_lock.h"
 #include "pg/transaction/xact.h"
-#include "pg/util/compat.h"
+#include "pg/util/compat_heap.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/internal_query.h"
@@ -102,6 +111,7 @@ static ProcessUtility_hook_type next_process_utility;
 /* What was installed before us, or NULL */
 static shmem_request_hook_type next_shmem_request;
 static shmem_startup_hook_type next_shmem_startup;
+static ExecutorCheckPerms_hook_type next_check_permissions;
 static object_access_hook_type next_object_access;
 static build_simple_rel_hook_type next_relation_info;
 static get_relation_stats_hook_type next_relation_stats;
@@ -174,7 +184,7 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 
 	/* After a SET, a repeated scan could return other rows. */
 	may_scroll = may_scroll && (is_volatile || !contain_mutable_functions((Node *) query));
-	expansion = expand_transparent_tables(query, text);
+	expansion = expand_transparent_tables(query);
 
 	/*
 	 * Skip our rewrites if there are checks, which they could turn into
@@ -340,6 +350,23 @@ call_executor_start(void *arg)
 	next_executor_start(call->query, call->eflags);
 }
 
+/* Likewise, for pg_dump's query on a transparent table. */
+static void
+start_dump_query(void *arg)
+{
+	int			restrictions = dump_access_begin(true);
+
+	PG_TRY();
+	{
+		call_executor_start(arg);
+	}
+	PG_FINALLY();
+	{
+		dump_access_end(restrictions);
+	}
+	PG_END_TRY();
+}
+
 /* Starts the executor far enough for statement_start() to evaluate subqueries. */
 static void
 start_plan(QueryDesc *query, int eflags)
@@ -347,8 +374,10 @@ start_plan(QueryDesc *query, int eflags)
 	uint64		scans_before = scans_begun;
 	List	   *tables = eflags & EXEC_FLAG_EXPLAIN_ONLY ? NIL :
 		query_tables_to_run(query->plannedstmt);
+	bool		is_dump = dump_access_admits_plan(query->plannedstmt);
 
-	lake_relations_expect(tables, call_executor_start, &(StartCall) {query, eflags});
+	lake_relations_expect(tables, is_dump ? start_dump_query : call_executor_start,
+						  &(StartCall) {query, eflags});
 	if (scans_begun != scans_before)
 		sort_link_scans(query, vector_hooks.link_sort);
 }
@@ -454,13 +483,25 @@ lake_executor_end(QueryDesc *query)
 	xact_end_statement();
 }
 
-/* The object access hook cannot tell which command drops an object. */
+static bool
+lake_check_permissions(COMPAT_CHECK_PERMS_PARAMETERS)
+{
+	if (next_check_permissions != NULL && !next_check_permissions(COMPAT_CHECK_PERMS_ARGUMENTS))
+		return false;
+	reference_recall_prepare(range_table);
+	return true;
+}
+
+/* The object access hook and the planner cannot tell which command calls them. */
 static pg_noinline void
 run_next_utility(UtilityCall *call, bool is_read_only_tree)
 {
 	const Node *statement = call->statement->utilityStmt;
 	bool		was_dropping = before_drop_is_active;
+	const AlterTableStmt *outer = early_validation_command;
 
+	early_validation_command = IsA(statement, AlterTableStmt) ? (const AlterTableStmt *) statement :
+		NULL;
 	before_drop_is_active = IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt);
 	PG_TRY();
 	{
@@ -469,6 +510,7 @@ run_next_utility(UtilityCall *call, bool is_read_only_tree)
 	PG_FINALLY();
 	{
 		before_drop_is_active = was_dropping;
+		early_validation_command = outer;
 	}
 	PG_END_TRY();
 }
@@ -482,6 +524,27 @@ runs_our_script(const Node *statement)
 		return strcmp(((const CreateExtensionStmt *) statement)->extname, "lakefdw") == 0;
 	return IsA(statement, AlterExtensionStmt) &&
 		strcmp(((const AlterExtensionStmt *) statement)->extname, "lakefdw") == 0;
+}
+
+/* Runs a command, with the steps that it needs if it concerns a transparent table. */
+static void
+run_with_cold_rows(UtilityCall *call, bool is_read_only_tree)
+{
+	const Node *statement = call->statement->utilityStmt;
+	const CopyStmt *copy = IsA(statement, CopyStmt) ? (const CopyStmt *) statement : NULL;
+	List	   *gaps;
+
+	if (gap_partition_ignores(statement))
+		return;
+	gaps = gap_partitions_yield(statement, call->source);
+	if (copy != NULL)
+		dump_access_prepare_copy(call);
+	if (IsA(statement, TruncateStmt))
+		cold_truncate_prepare((const TruncateStmt *) statement);
+	run_next_utility(call, is_read_only_tree);
+	gap_partitions_replace(gaps);
+	if (copy != NULL && copy->is_from)
+		whole_restore_check(RangeVarGetRelid(copy->relation, NoLock, true));
 }
 
 static void
@@ -531,7 +594,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		pin_share_with_copies();
 		io_stats_begin_statement();
 	}
-	run_next_utility(&call, is_read_only_tree);
+	run_with_cold_rows(&call, is_read_only_tree);
 	pending_check_run(batches_before);
 	if (is_set_constraints)
 		pending_check_set_constraints((ConstraintsSetStmt *) statement->utilityStmt);
@@ -594,6 +657,7 @@ hooks_install(void)
 	};
 
 	replica_scan = mirror_scan;
+	tiering_verify_keys = cold_constraints_verify_keys;
 	mirror_hooks_install();
 	transparency_init();
 	hook_chain_init();
@@ -619,6 +683,8 @@ hooks_install(void)
 	INSTALL_HOOK(ExecutorFinish_hook, lake_executor_finish, next_executor_finish,
 				 standard_ExecutorFinish);
 	INSTALL_HOOK(ExecutorEnd_hook, lake_executor_end, next_executor_end, standard_ExecutorEnd);
+	if (!COMPAT_CHECKS_REFERENCES_BY_QUERY)
+		INSTALL_HOOK(ExecutorCheckPerms_hook, lake_check_permissions, next_check_permissions, NULL);
 	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility,
 				 standard_ProcessUtility);
 	INSTALL_HOOK(object_access_hook, lake_object_access, next_object_access, NULL);

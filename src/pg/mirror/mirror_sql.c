@@ -16,6 +16,7 @@
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -169,6 +170,20 @@ name_columns(Node *node, void *rel)
 		return expression_tree_mutator(node, name_columns, rel);
 	return internal_column("s", NameStr(*attnumAttName(rel, ((Var *) node)->varattno)),
 						   exprType(node));
+}
+
+const char *
+mirror_partition_sql(QueryScope *scope, Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	Node	   *bounds = (Node *) trusted_partition_qual(relid);
+	const char *sql = "true";
+
+	if (bounds != NULL)
+		sql = user_code_in_expression(bounds) ? NULL :
+			internal_expression(scope, name_columns(bounds, rel));
+	table_close(rel, NoLock);
+	return sql;
 }
 
 /*

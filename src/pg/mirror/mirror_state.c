@@ -20,12 +20,12 @@
 #include "access/xact.h"
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
-#include "utils/fmgroids.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
+#include "pg/mirror/cold/mirror_records.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -47,21 +47,12 @@ enum
 	STATE_EXPIRED_AT,
 	STATE_EVICTED_REFRESH,
 	STATE_OBSOLETE,				/* always null */
+	STATE_RESTORE,				/* from here on, missing in version 0.10.0 */
+	STATE_DUMPED_ROWS,
 	STATE_COLUMNS
 };
 
 uint64		mirror_state_generation = 0;
-
-/* Begins a scan of a mirror's rows in mirror_state.  A NULL snapshot stands for the latest. */
-static SysScanDesc
-begin_scan(Relation rel, Oid target, Snapshot snapshot)
-{
-	ScanKeyData key;
-
-	ScanKeyInit(&key, STATE_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
-	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true,
-							  snapshot, 1, &key);
-}
 
 /*
  * Appends a mark to state->stale, unless it has no bounds and repeats the last one.  Busy writers
@@ -82,13 +73,13 @@ MirrorState
 mirror_state_read(Oid target, Snapshot snapshot)
 {
 	Relation	rel = private_table_open("mirror_state", AccessShareLock);
-	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	SysScanDesc scan = mirror_records_scan(rel, target, snapshot);
 	MirrorState state = {.stale_since = DT_NOEND};
 	HeapTuple	tuple;
 
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		Datum		values[STATE_COLUMNS];
+		Datum		values[STATE_COLUMNS] = {0};
 		bool		nulls[STATE_COLUMNS];
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
@@ -106,6 +97,8 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
 			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
+			state.tiering.restore = DatumGetInt16(values[STATE_RESTORE]);
+			state.tiering.dumped_rows = DatumGetInt64(values[STATE_DUMPED_ROWS]);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -140,7 +133,9 @@ insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
 		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at),
-		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh)
+		[STATE_EVICTED_REFRESH] = Int64GetDatum(state->tiering.refresh),
+		[STATE_RESTORE] = Int16GetDatum(state->tiering.restore),
+		[STATE_DUMPED_ROWS] = Int64GetDatum(state->tiering.dumped_rows)
 	};
 	bool		nulls[STATE_COLUMNS] = {
 		[STATE_REFRESH] = !state->is_copied,
@@ -164,7 +159,7 @@ void
 mirror_state_replace(Oid target, Snapshot snapshot, const MirrorState *state)
 {
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, target, snapshot);
+	SysScanDesc scan = mirror_records_scan(rel, target, snapshot);
 	HeapTuple	tuple;
 
 	Assert(mirror_excludes_refreshes(target));
@@ -238,7 +233,7 @@ void
 mirror_state_set_tiering(Oid target, const TieringState *tiering)
 {
 	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, target, NULL);
+	SysScanDesc scan = mirror_records_scan(rel, target, NULL);
 	HeapTuple	tuple;
 
 	Assert(mirror_excludes_refreshes(target));
@@ -266,7 +261,7 @@ mirror_state_was_stale(Oid target)
 	/* This brings the horizon of GlobalVisTestFor() up to date. */
 	(void) GetOldestNonRemovableTransactionId(rel);
 	InitNonVacuumableSnapshot(any, GlobalVisTestFor(rel));
-	scan = begin_scan(rel, target, &any);
+	scan = mirror_records_scan(rel, target, &any);
 	while (!result && (tuple = systable_getnext(scan)) != NULL)
 		result = !heap_attisnull(tuple, STATE_STALE + 1, NULL);
 	systable_endscan(scan);

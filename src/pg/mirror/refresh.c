@@ -27,6 +27,7 @@
 #include "io/file.h"
 #include "pg/catalog/restored_table.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/cold_rows.h"
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -155,6 +156,8 @@ restore_version(Refresh *refresh)
 	mirror_writer_claim(mirror, relation);
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
+	if (version.match == VERSION_CHANGED)
+		cold_rows_evict_copies(mirror);
 
 	/*
 	 * A branch cannot return to the empty table.  Nor do we roll back the

@@ -16,6 +16,15 @@
 /* PostgreSQL 19 checks most references of a foreign key without planning a query. */
 #define COMPAT_CHECKS_REFERENCES_BY_QUERY (PG_VERSION_NUM < 190000)
 
+/* The parameters of ExecutorCheckPerms_hook */
+#if PG_VERSION_NUM >= 160000
+#define COMPAT_CHECK_PERMS_PARAMETERS List *range_table, List *permissions, bool reports
+#define COMPAT_CHECK_PERMS_ARGUMENTS range_table, permissions, reports
+#else
+#define COMPAT_CHECK_PERMS_PARAMETERS List *range_table, bool reports
+#define COMPAT_CHECK_PERMS_ARGUMENTS range_table, reports
+#endif
+
 #if PG_VERSION_NUM >= 190000
 #define compat_begin_index_scan(rel, index, snapshot, keys) \
 	index_beginscan(rel, index, snapshot, NULL, keys, 0, SO_NONE)
@@ -39,6 +48,40 @@ compat_index_new_row(ResultRelInfo *table, TupleTableSlot *row, EState *estate)
 	return ExecInsertIndexTuples(table, row, estate, false, false, NULL, NIL);
 #endif
 }
+
+/*
+ * Replaces a locked tuple by a copy, which the slot then holds.  Returns whether that needs index
+ * entries.
+ */
+static inline bool
+compat_renew_row(Relation rel, TupleTableSlot *row, CommandId command)
+{
+	ItemPointerData tid = row->tts_tid;
+	TM_FailureData failure;
+	LockTupleMode mode;
+#if PG_VERSION_NUM >= 160000
+	TU_UpdateIndexes indexes;
+#else
+	bool		indexes;
+#endif
+
+	ExecMaterializeSlot(row);
+	if (table_tuple_update(rel, &tid, row, command,
+#if PG_VERSION_NUM >= 190000
+						   0,
+#endif
+						   InvalidSnapshot, InvalidSnapshot, true, &failure, &mode,
+						   &indexes) != TM_Ok)
+		elog(ERROR, "could not update a locked row");
+	return indexes != 0;
+}
+
+/* The length of the array of replication slots.  REPACK has its own since PostgreSQL 19. */
+#if PG_VERSION_NUM >= 190000
+#define compat_replication_slot_count() (max_replication_slots + max_repack_replication_slots)
+#else
+#define compat_replication_slot_count() max_replication_slots
+#endif
 
 /* Renamed in PostgreSQL 16 */
 #if PG_VERSION_NUM < 160000

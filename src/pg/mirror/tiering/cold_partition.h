@@ -12,11 +12,22 @@ typedef struct RangePartition
 	TimeSpan	span;			/* MINVALUE and MAXVALUE are infinite */
 } RangePartition;
 
+/* A range whose cold rows have lost their partition */
+typedef struct Gap
+{
+	Oid			parent;			/* InvalidOid if there is none */
+	TimeSpan	span;
+} Gap;
+
 typedef enum DepartureKind
 {
+	DEPARTURE_EVICT,			/* the worker drops or empties it */
 	DEPARTURE_DROP,
 	DEPARTURE_DETACH
 } DepartureKind;
+
+/* Returns the span of an analyzed range of the tiering column alone. */
+extern TimeSpan cold_partition_span(const Boundary *boundary, const PartitionBoundSpec *bound);
 
 /*
  * Returns the RangePartitions directly below a locked table in ascending order, or NIL unless
@@ -32,8 +43,11 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  * The rows of the source or of an old range become cold, with a refresh if the lake lacks any.
  * Raises 55000 if they cannot all be kept exactly once.  Other rows leave the mirror on DETACH,
  * and raise 55000 on DROP.
+ *
+ * Returns the gap that a transparent table will have.  Raises 55000 if no gap partition could take
+ * the cold rows.
  */
-extern void cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
+extern Gap	cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 
 /* Might cold rows belong to the source, or to one of its partitions?  May need the lake. */
 extern bool cold_partition_has_rows(const Mirror *mirror, Oid relid);

@@ -21,10 +21,13 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "pg/mirror/cold/repack.h"
 #include "pg/mirror/tiering/hot_table.h"
+#include "pg/mirror/tiering/touched_blocks.h"
 #include "pg/mirror/tiering/tuple_life.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/util/compat_heap.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
 /* A table that stores rows of the source */
@@ -37,6 +40,7 @@ typedef struct HotLeaf
 	AttrNumber	time_attnum;
 	int			key_index;		/* its position in info */
 	bool		is_rewritten;	/* since the snapshot? */
+	bool		accepts_rows;	/* see check_not_repacked() */
 } HotLeaf;
 
 struct HotTable
@@ -52,98 +56,6 @@ struct HotTable
 	List	   *leaves;			/* HotLeaf */
 	HotLeaf    *leaf;			/* of the current row */
 };
-
-/* ---- the blocks that this transaction has old rows in ---- */
-
-typedef struct TouchedBlocks
-{
-	Oid			source;
-	Oid			leaf;
-	BlockNumber first;
-	BlockNumber last;
-} TouchedBlocks;
-
-/* In TopTransactionContext */
-static List *touched = NIL;
-
-static void
-forget_blocks(void *arg)
-{
-	touched = NIL;
-}
-
-/* Notes that a statement may be about to delete a tuple of the current leaf. */
-static void
-touch_tuple(const HotTable *table, ItemPointer tid)
-{
-	static MemoryContextCallback forget = {forget_blocks};
-	Oid			leaf = RelationGetRelid(table->leaf->info->ri_RelationDesc);
-	BlockNumber block = ItemPointerGetBlockNumber(tid);
-	MemoryContext caller;
-	TouchedBlocks *added;
-
-	foreach_ptr(TouchedBlocks, blocks, touched)
-	{
-		if (blocks->leaf != leaf)
-			continue;
-		blocks->first = Min(blocks->first, block);
-		blocks->last = Max(blocks->last, block);
-		return;
-	}
-	caller = MemoryContextSwitchTo(TopTransactionContext);
-	if (touched == NIL)
-		MemoryContextRegisterResetCallback(TopTransactionContext, &forget);
-	added = palloc(sizeof *added);
-	*added = (TouchedBlocks) {table->mirror->source, leaf, block, block};
-	touched = lcons(added, touched);
-	MemoryContextSwitchTo(caller);
-}
-
-/*
- * Passes the tuples in some blocks that an earlier command has deleted to a callback, which may
- * reset the current memory context.
- */
-static void
-visit_blocks(Relation rel, const TouchedBlocks *blocks, Snapshot snapshot, RowCallback callback,
-			 void *arg)
-{
-	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "deleted rows",
-												  ALLOCSET_SMALL_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	TupleTableSlot *slot = table_slot_create(rel, NULL);
-	ItemPointerData from;
-	ItemPointerData to;
-	TableScanDesc scan;
-
-	ItemPointerSet(&from, blocks->first, FirstOffsetNumber);
-	ItemPointerSet(&to, blocks->last, MaxOffsetNumber);
-	scan = compat_begin_range_scan(rel, SnapshotAny, &from, &to);
-	MemoryContextSwitchTo(caller);
-	while (table_scan_getnextslot_tidrange(scan, ForwardScanDirection, slot))
-	{
-		if (tuple_life_read(slot).own_deletion < snapshot->curcid)
-			callback(slot, arg);
-	}
-	table_endscan(scan);
-	ExecDropSingleTupleTableSlot(slot);
-	MemoryContextDelete(context);
-}
-
-void
-hot_table_visit_deleted(const Mirror *mirror, Snapshot snapshot, RowCallback callback, void *arg)
-{
-	foreach_ptr(const TouchedBlocks, blocks, touched)
-	{
-		Relation	rel;
-
-		/* Without pending triggers, the queue has those rows. */
-		if (blocks->source != mirror->source || !AfterTriggerPendingOnRel(blocks->leaf))
-			continue;
-		rel = table_open(blocks->leaf, AccessShareLock);
-		visit_blocks(rel, blocks, snapshot, callback, arg);
-		table_close(rel, NoLock);
-	}
-}
 
 /* ---- leaves ---- */
 
@@ -337,6 +249,14 @@ hot_table_route_to(HotTable *table, Oid leaf)
 }
 
 /* ---- searches ---- */
+
+/* Notes that a statement may be about to delete a tuple of the current leaf. */
+static void
+touch_tuple(const HotTable *table, ItemPointer tid)
+{
+	touched_blocks_add(table->mirror->source, RelationGetRelid(table->leaf->info->ri_RelationDesc),
+					   ItemPointerGetBlockNumber(tid));
+}
 
 /* Returns the time of a row of the current leaf.  A null is later than any other. */
 static Timestamp
@@ -548,21 +468,19 @@ hot_table_check_index(HotTable *table, Oid index)
 
 /* ---- insertion ---- */
 
-/*
- * Raises 55006 while pg_repack is copying a table.  Its trigger would miss the insertion, and the
- * copy would then lose a later update of the row.
- */
+/* Raises 55006 while the current leaf is being repacked.  Waiting for that would deadlock. */
 static void
-check_not_repacked(Relation rel)
+check_not_repacked(HotLeaf *leaf)
 {
-	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
-	{
-		if (strcmp(rel->trigdesc->triggers[i].tgname, "repack_trigger") == 0)
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_IN_USE),
-					errmsg("cannot change or lock a cold row of table \"%s\" while pg_repack is copying it",
-						   RelationGetRelationName(rel)));
-	}
+	Relation	rel = leaf->info->ri_RelationDesc;
+	const char *tool = leaf->accepts_rows ? NULL : repack_in_progress(rel);
+
+	if (tool != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot change or lock a cold row of table \"%s\" while %s is copying it",
+					   RelationGetRelationName(rel), tool));
+	leaf->accepts_rows = true;
 }
 
 /*
@@ -570,7 +488,7 @@ check_not_repacked(Relation rel)
  * INSERT.  The table's other triggers are hidden from it.
  */
 static void
-recheck_indexes(HotTable *table, List *indexes)
+recheck_indexes(HotTable *table, TupleTableSlot *row, List *indexes)
 {
 	ResultRelInfo info = *table->leaf->info;
 	TriggerDesc triggers = {
@@ -585,8 +503,18 @@ recheck_indexes(HotTable *table, List *indexes)
 	}
 	info.ri_TrigDesc = &triggers;
 	AfterTriggerBeginQuery();
-	ExecARInsertTriggers(table->estate, &info, table->leaf->row, indexes, NULL);
+	ExecARInsertTriggers(table->estate, &info, row, indexes, NULL);
 	AfterTriggerEndQuery(table->estate);
+}
+
+/* Indexes a tuple that has been added to the current leaf. */
+static void
+index_tuple(HotTable *table, TupleTableSlot *row)
+{
+	List	   *deferrable = compat_index_new_row(table->leaf->info, row, table->estate);
+
+	if (deferrable != NIL)
+		recheck_indexes(table, row, deferrable);
 }
 
 void
@@ -596,15 +524,66 @@ hot_table_insert(HotTable *table, CommandId command)
 	Relation	rel = leaf->info->ri_RelationDesc;
 	TupleDesc	desc = RelationGetDescr(rel);
 	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
-	List	   *deferrable;
 
-	check_not_repacked(rel);
+	check_not_repacked(table->leaf);
 	for (int i = 0; i < desc->natts; i++)
 		leaf->row->tts_isnull[i] |= compat_is_virtual_generated(TupleDescAttr(desc, i));
 	table_tuple_insert(rel, leaf->row, command, TABLE_INSERT_NO_LOGICAL, NULL);
-	deferrable = compat_index_new_row(leaf->info, leaf->row, table->estate);
-	if (deferrable != NIL)
-		recheck_indexes(table, deferrable);
+	index_tuple(table, leaf->row);
 	touch_tuple(table, &leaf->row->tts_tid);
 	MemoryContextSwitchTo(caller);
+}
+
+/* Replaces the last version of a tuple by a copy.  Returns false if it has left the partition. */
+static bool
+renew_tuple(HotTable *table, ItemPointerData tid, CommandId command, LockWaitPolicy policy)
+{
+	Relation	rel = table->leaf->info->ri_RelationDesc;
+	TupleTableSlot *row = table->leaf->found;
+	TM_FailureData failure;
+	TM_Result	result = table_tuple_lock(rel, &tid, table->snapshot, row, command,
+										  LockTupleNoKeyExclusive, policy,
+										  TUPLE_LOCK_FLAG_FIND_LAST_VERSION, &failure);
+
+	if (result != TM_Ok)
+		return result != TM_Updated;
+
+	/* Subscribers get this as an update that changes nothing. */
+	CheckCmdReplicaIdentity(rel, CMD_UPDATE);
+	if (compat_renew_row(rel, row, command))
+		index_tuple(table, row);
+	touch_tuple(table, &row->tts_tid);
+	return true;
+}
+
+bool
+hot_table_renew(HotTable *table, CommandId command, LockWaitPolicy policy)
+{
+	const HotLeaf *leaf = table->leaf;
+	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(table->estate));
+	bool		is_possible = !leaf->is_rewritten;
+	List	   *versions = NIL;
+	IndexEntry	entry;
+	IndexScanDesc scan;
+
+	form_entry(table, leaf->row, leaf->key_index, &entry);
+	scan = begin_search(table, &entry, SnapshotAny);
+	while (index_getnext_slot(scan, ForwardScanDirection, leaf->found))
+	{
+		TransactionId inserter = InvalidTransactionId;
+
+		if (time_of(table, leaf->found) != hot_table_time(table) ||
+			examine_version(table, leaf->found, &inserter) != ROW_HAS_MOVED)
+			continue;
+
+		/* No inserter is reported for a visible tuple that has been evicted. */
+		is_possible &= TransactionIdIsValid(inserter);
+		versions = lappend_copy(versions, leaf->found->tts_tid);
+	}
+	index_endscan(scan);
+	foreach_ptr(ItemPointerData, tid, versions)
+		is_possible = is_possible && renew_tuple(table, *tid, command, policy);
+	ExecClearTuple(leaf->found);
+	MemoryContextSwitchTo(caller);
+	return is_possible;
 }

@@ -5,6 +5,7 @@
 #define LAKE_HOT_TABLE_H
 
 #include "executor/tuptable.h"
+#include "nodes/lockoptions.h"
 
 #include "pg/mirror/boundary.h"
 
@@ -63,10 +64,10 @@ extern void hot_table_check_index(HotTable *table, Oid index);
 extern void hot_table_insert(HotTable *table, CommandId command);
 
 /*
- * Passes the old rows that this transaction has deleted or updated before the snapshot to a
- * callback, if a HotTable has found or inserted them.  The slot has the columns of their leaf.
+ * Makes the latest version of the current row visible to a command, if another transaction has
+ * recalled it since the snapshot.  Locks it under a policy, and passes over one that is deleted or
+ * skipped.  Returns false if that is not how the row has moved.
  */
-extern void hot_table_visit_deleted(const Mirror *mirror, Snapshot snapshot, RowCallback callback,
-									void *arg);
+extern bool hot_table_renew(HotTable *table, CommandId command, LockWaitPolicy policy);
 
 #endif							/* LAKE_HOT_TABLE_H */
