@@ -106,6 +106,17 @@ restore();
 is(sql(qq{SELECT FROM lake.stop_tiering('t'); DROP FOREIGN TABLE t_lake; SELECT $IDS FROM t}),
 	$ALL, 'a copy can drop the mirror, and keeps all rows');
 
+# After the loss of the warehouse, the table is tiered anew.
+create_and_dump();
+empty_database();
+rename "$warehouse/lake", "$warehouse/away" or die "cannot move the warehouse: $!";
+restore();
+messages($CLAIM);
+is(sql("SELECT $IDS FROM t"), $ALL, 'a claim without the warehouse leaves all rows');
+sql(q{SELECT lake.stop_tiering('t'); DROP FOREIGN TABLE t_lake; SELECT lake.drop_table('lake', 'public.t_lake')});
+sql(qq{SELECT lake.mirror('t', 'lake'), lake.set_tiering('t', 'at', '90 days'); $REFRESH});
+is(sql("SELECT $IDS FROM t") . q{ } . counts(), "$ALL 1|3", '... and the table can get a new mirror');
+
 # ---- some rows do not ----
 
 create_and_dump('--exclude-table-data=t_2001');
