@@ -12,6 +12,8 @@
 #include "pg/util/compat.h"
 #include "pg/util/relation_locks.h"
 
+#define RETRY_MICROSECONDS 5000
+
 /*
  * Exclusively locks the relations without waiting, and returns InvalidOid.  If one is in use,
  * releases those that it has locked, and returns that one.
@@ -83,4 +85,19 @@ lock_relation_and_object(Oid relid, LOCKMODE mode, Oid class_id)
 		check_lock_timeout(start);
 	}
 	AcceptInvalidationMessages();
+}
+
+bool
+lock_relation_within(Oid relid, LOCKMODE mode, int milliseconds)
+{
+	TimestampTz start = GetCurrentTimestamp();
+
+	while (!ConditionalLockRelationOid(relid, mode))
+	{
+		if (TimestampDifferenceExceeds(start, GetCurrentTimestamp(), milliseconds))
+			return false;
+		pg_usleep(RETRY_MICROSECONDS);
+		CHECK_FOR_INTERRUPTS();
+	}
+	return true;
 }

@@ -24,4 +24,10 @@ extern void lock_relations_together(const List *relids);
  */
 extern void lock_relation_and_object(Oid relid, LOCKMODE mode, Oid class_id);
 
+/*
+ * Tries to lock a relation for a number of milliseconds, and returns whether it has succeeded.  It
+ * does not join the lock's queue, so no other session can fail in a deadlock with this call.
+ */
+extern bool lock_relation_within(Oid relid, LOCKMODE mode, int milliseconds);
+
 #endif							/* LAKE_RELATION_LOCKS_H */

@@ -16,6 +16,8 @@
 
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror.h"
+#include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
@@ -119,6 +121,38 @@ blocked_relations(const Node *statement)
 			return ((TruncateStmt *) statement)->relations;
 		default:
 			return NIL;
+	}
+}
+
+/* Locks a transparent table of the user, or if is_leaving is set, also a partition of one. */
+static void
+lock_transparent(const RangeVar *name, bool is_leaving)
+{
+	Oid			relid = RangeVarGetRelid(name, NoLock, true);
+	const Mirror *mirror = transparent_mirror_containing(relid);
+
+	if (mirror != NULL && (is_leaving || relid == mirror->source) &&
+		privilege_is_owner(mirror->source, GetUserId()))
+		cold_partition_lock(mirror, relid);
+}
+
+void
+lock_order_lock_transparent(const Node *statement)
+{
+	bool		drops_tables = IsA(statement, DropStmt) &&
+		((DropStmt *) statement)->removeType == OBJECT_TABLE;
+
+	if (creating_extension || !(drops_tables || IsA(statement, AlterTableStmt)))
+		return;
+	foreach_node(RangeVar, name, blocked_relations(statement))
+	{
+		const AlterTableCmd *command = drops_tables ? NULL :
+			linitial(((AlterTableStmt *) statement)->cmds);
+
+		if (command != NULL && command->subtype == AT_DetachPartition)
+			lock_transparent(castNode(PartitionCmd, command->def)->name, true);
+		else
+			lock_transparent(name, drops_tables);
 	}
 }
 

@@ -38,6 +38,7 @@
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -287,6 +288,13 @@ write_missing_rows(Departure *self)
 			   _("Update or delete those rows first."));
 }
 
+void
+cold_partition_lock(const Mirror *mirror, Oid relid)
+{
+	lock_relations_together(list_concat_unique_oid(list_make2_oid(mirror->source, mirror->target),
+												   with_descendants(list_make1_oid(relid))));
+}
+
 /*
  * Takes the locks of a refresh, and exclusive ones on the source and the departing table.  Returns
  * the mirror, or NULL if the table has left it or tiering has ended meanwhile.
@@ -429,16 +437,23 @@ cold_partition_leave(Oid target, Oid relid, DepartureKind kind)
 }
 
 bool
-cold_partition_has_rows(const Mirror *mirror, Oid relid)
+cold_partition_is_recent(const Mirror *mirror, Oid relid)
 {
 	Departure	self = {
 		.mirror = mirror, .relid = relid, .boundary = mirror_latest_boundary(mirror)
 	};
+
+	find_span(&self);
+	return self.span.from >= self.boundary.value;
+}
+
+bool
+cold_partition_has_rows(const Mirror *mirror, Oid relid)
+{
 	QueryScope	scope = {0};
 	const char *condition;
 
-	find_span(&self);
-	if (self.span.from >= self.boundary.value)
+	if (cold_partition_is_recent(mirror, relid))
 		return false;
 	condition = mirror_partition_sql(&scope, relid);
 	if (condition == NULL)

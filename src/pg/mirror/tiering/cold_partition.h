@@ -49,6 +49,16 @@ extern List *cold_partition_list(Oid parent, const Boundary *boundary);
  */
 extern Gap	cold_partition_leave(Oid target, Oid relid, DepartureKind kind);
 
+/*
+ * Exclusively locks a transparent table, its mirror, and the table or partition relid with those
+ * below it.  A query can name any of them, and locks the others later, so any fixed order could
+ * deadlock.  Call this before mirror_writer_lock(), and after checking privileges.
+ */
+extern void cold_partition_lock(const Mirror *mirror, Oid relid);
+
+/* Do the bounds of a partition exclude all rows below the boundary? */
+extern bool cold_partition_is_recent(const Mirror *mirror, Oid relid);
+
 /* Might cold rows belong to the source, or to one of its partitions?  May need the lake. */
 extern bool cold_partition_has_rows(const Mirror *mirror, Oid relid);
 

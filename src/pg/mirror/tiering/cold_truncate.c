@@ -9,6 +9,7 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -31,6 +32,20 @@ typedef struct Truncation
 	const char *condition;
 } Truncation;
 
+/* Do the bounds of a partition admit cold rows?  Keeps no lock, since it will be upgraded. */
+static bool
+may_have_cold_rows(Oid relid)
+{
+	const Mirror *mirror;
+	bool		result;
+
+	LockRelationOid(relid, AccessShareLock);
+	mirror = transparent_mirror_containing(relid);
+	result = mirror != NULL && !cold_partition_is_recent(mirror, relid);
+	UnlockRelationOid(relid, AccessShareLock);
+	return result;
+}
+
 void
 cold_truncate_prepare(const TruncateStmt *statement)
 {
@@ -40,8 +55,12 @@ cold_truncate_prepare(const TruncateStmt *statement)
 		const Mirror *mirror = transparent_mirror_containing(relid);
 
 		transparency_check_attached(relid, true);
-		if (mirror != NULL && mirror->phase == MIRROR_TIERED && mirror_has_cold_rows(mirror) &&
-			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK)
+		if (mirror == NULL || mirror->phase != MIRROR_TIERED ||
+			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) != ACLCHECK_OK)
+			continue;
+		if (relid == mirror->source || may_have_cold_rows(relid))
+			cold_partition_lock(mirror, relid);
+		if (mirror_has_cold_rows(mirror))
 			(void) mirror_writer_lock(mirror->target);
 	}
 }
@@ -56,10 +75,13 @@ delete_rows(void *arg)
 	/* This version still has the rows of the command's other leaves too. */
 	const LakeSnapshot *before = lake_relation_open_latest(target)->snapshot;
 
+	/* Maintenance may just have committed that version, and the tag must find it. */
+	PushCopiedSnapshot(GetLatestSnapshot());
 	if (internal_run(internal_delete(&self->scope, target, self->condition), NULL, NULL) > 0 &&
 		before != NULL)
 		cold_rows_retain_version(target, before,
 								 psprintf("truncate_" INT64_FORMAT, (int64) before->id));
+	PopActiveSnapshot();
 }
 
 [[noreturn]] static void
@@ -97,9 +119,7 @@ cold_truncate(const Mirror *mirror, Oid relid)
 
 	caller = mirror_writer_become(mirror);
 	CommandCounterIncrement();
-	PushCopiedSnapshot(GetLatestSnapshot());
 	cold_rows_change(mirror, delete_rows, &self);
-	PopActiveSnapshot();
 	identity_restore(&caller);
 
 	/* An older snapshot would see the cold rows without the hot ones. */

@@ -28,6 +28,7 @@
 #include "catalog/pg_inherits.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -54,6 +55,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/history.h"
@@ -159,12 +161,19 @@ begin_brief_waits(void)
 /*
  * Locks a table and its partitions, so that none can be attached at any level, or truncated.  This
  * does not block writers.
+ *
+ * The refresh has a weaker lock already.  If it queued for this one, a migration that upgrades its
+ * own lock meanwhile would fail in a deadlock at once.
  */
 static void
 lock_partition_tree(Oid relid)
 {
-	LockRelationOid(relid, get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE ?
-					ShareUpdateExclusiveLock : AccessShareLock);
+	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE)
+		LockRelationOid(relid, AccessShareLock);
+	else if (!lock_relation_within(relid, ShareUpdateExclusiveLock, LockTimeout))
+		ereport(ERROR,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg("could not obtain lock on relation \"%s\"", get_rel_name(relid)));
 	foreach_oid(child, find_inheritance_children(relid, NoLock))
 		lock_partition_tree(child);
 }

@@ -19,6 +19,7 @@
 #include "pg/copy/copy_to.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/dump_access.h"
+#include "pg/mirror/transparent/dump_locks.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/relation/replica.h"
 #include "pg/table_syntax/utility_call.h"
@@ -38,6 +39,8 @@ dump_access_prepare_copy(UtilityCall *call)
 	relid = RangeVarGetRelid(statement->relation, statement->is_from ? NoLock : AccessShareLock,
 							 true);
 	transparency_check_attached(relid, statement->is_from);
+	if (!statement->is_from)
+		dump_locks_acquire(relid);
 	if (!statement->is_from && transparent_mirror_containing(relid) != NULL &&
 		(get_rel_relkind(relid) == RELKIND_RELATION || COMPAT_COPY_READS_PARTITIONS))
 		copy_to_use_query(utility_edit(call));
