@@ -75,6 +75,26 @@ TABLE leaves;
 SELECT FROM lake.set_tiering('log', transparent => true);
 SELECT relname, try FROM leaves;
 
+-- A partition's own constraints cover its cold rows.
+CREATE TABLE readings (id int, at date, v int, w int, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+CREATE TABLE full_year PARTITION OF readings FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+CREATE TABLE with_nulls PARTITION OF readings FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+INSERT INTO readings VALUES (1, '2000-01-01', 1, 1), (2, '2000-01-01', 2, 2), (3, '2001-01-01', NULL, 3);
+SELECT FROM lake.mirror('readings', :'test'), lake.set_tiering('readings', 'at', '90 days');
+CALL lake.refresh_mirrors('readings');
+ALTER TABLE with_nulls ALTER v SET NOT NULL;
+ALTER TABLE full_year ALTER v SET NOT NULL, ADD CHECK (w < 10), ADD UNIQUE (w);
+ALTER TABLE readings ALTER v TYPE bigint USING NULL;
+ALTER TABLE readings ALTER w TYPE bigint USING w * 100;
+ALTER TABLE readings ALTER w TYPE bigint USING 1;
+ALTER TABLE readings ALTER w TYPE bigint USING w + 1;
+DROP TABLE with_nulls;
+CREATE TABLE with_nulls PARTITION OF readings (v NOT NULL) FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+CREATE TABLE nested (LIKE readings) PARTITION BY LIST (id);
+CREATE TABLE nested_leaf PARTITION OF nested (v NOT NULL) DEFAULT;
+ALTER TABLE readings ATTACH PARTITION nested FOR VALUES FROM ('2001-01-01') TO ('2002-01-01');
+SELECT id, v, w FROM readings ORDER BY id;
+
 RESET ROLE;
 DROP OWNED BY gaps_owner CASCADE;
 DROP ROLE gaps_owner;

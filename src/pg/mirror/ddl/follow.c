@@ -190,6 +190,20 @@ check_dropped_source(const ObjectAddress *object)
 		dropped_source_check(mirror);
 }
 
+/* Can a statement compute new values for the rows of a column? */
+static bool
+computes_values(const Node *statement)
+{
+	if (!IsA(statement, AlterTableStmt))
+		return false;
+	foreach_node(AlterTableCmd, subcommand, ((const AlterTableStmt *) statement)->cmds)
+	{
+		if (subcommand->subtype == AT_AlterColumnType || compat_is_set_expression(subcommand))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Follows the objects that the command has dropped, at sql_drop, or else those that it has created
  * or altered.  Ends the mirrors that have lost a table, and calls relation_changed() once for each
@@ -231,7 +245,7 @@ objects_changed(const Command *command)
 			relation_changed(relid, command);
 		if (command->at_sql_drop)
 			continue;
-		cold_constraints_verify(relid, command->before);
+		cold_constraints_verify(relid, command->before, computes_values(command->statement));
 		whole_restore_check(relid);
 	}
 }

@@ -161,7 +161,7 @@ partition_attached(const Command *command, Oid parent, Oid child)
 			stale_mark_partition(mirror, table, false);
 	}
 	check_tables(child, command);
-	cold_constraints_verify(child, NULL);
+	cold_constraints_verify(child, NULL, true);
 }
 
 /*

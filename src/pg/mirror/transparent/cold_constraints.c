@@ -255,6 +255,56 @@ verify_check(const Verification *self, HeapTuple constraint)
 				errtableconstraint(self->rel, name));
 }
 
+/* Returns the names of a table's NOT NULL columns as Strings, under a snapshot or as of now. */
+static List *
+not_null_columns(Oid relid, Snapshot snapshot)
+{
+	SysScanDesc scan = system_scan(AttributeRelationId, AttributeRelidNumIndexId,
+								   Anum_pg_attribute_attrelid, relid, snapshot);
+	List	   *names = NIL;
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(row);
+
+		if (column->attnum > 0 && column->attnotnull)
+			names = lappend(names, makeString(pstrdup(NameStr(column->attname))));
+	}
+	return names;
+}
+
+/* Verifies a partition's own NOT NULL columns, except for those that it had under a snapshot. */
+static void
+verify_not_null(const Verification *self, Snapshot before)
+{
+	Oid			relid = RelationGetRelid(self->rel);
+	List	   *known = list_concat(not_null_columns(get_partition_parent(relid, true), NULL),
+									before != NULL ? not_null_columns(relid, before) : NIL);
+
+	foreach_node(String, added, list_difference(not_null_columns(relid, NULL), known))
+	{
+		const char *name = strVal(added);
+		int			i = get_attnum(relid, name) - 1;
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(self->rel), i);
+		NullTest   *is_null = makeNode(NullTest);
+		Query	   *query;
+
+		is_null->arg = (Expr *) makeVar(1, i + 1, column->atttypid, column->atttypmod,
+										column->attcollation, 0);
+		is_null->nulltesttype = IS_NULL;
+		is_null->location = -1;
+		query = select_rows(self, NIL, list_make1(is_null));
+		tier_union_replace(query, 1, self->mirror, TIER_OLD_ROWS);
+		if (run_query(self, query, NULL, NULL) > 0)
+			ereport(ERROR,
+					errcode(ERRCODE_NOT_NULL_VIOLATION),
+					errmsg("column \"%s\" of relation \"%s\" contains null values",
+						   name, RelationGetRelationName(self->rel)),
+					errtablecol(self->rel, i + 1));
+	}
+}
+
 /* Runs the server's own query for a new foreign key, but on all rows of both tables. */
 static void
 verify_reference(Form_pg_constraint constraint)
@@ -503,20 +553,18 @@ cold_constraints_record_violation(Oid target, bool repeats)
 	UnregisterSnapshot(snapshot);
 }
 
-void
-cold_constraints_verify(Oid relid, Snapshot before)
+/* Verifies the constraints that one table has gained.  has_new_values covers all NOT NULLs. */
+static void
+verify_table(const Mirror *mirror, Oid relid, Snapshot before, bool has_new_values)
 {
-	Verification self = {.mirror = mirror_to_verify(relid)};
-
-	if (before != NULL && transparency_is_in_use())
-		verify_referrers(relid, before);
-	if (self.mirror == NULL)
-		return;
-	self.source = table_open(self.mirror->source, AccessShareLock);
-	self.rel = table_open(relid, AccessShareLock);
+	Verification self = {
+		mirror, table_open(mirror->source, AccessShareLock), table_open(relid, AccessShareLock)
+	};
 
 	/* The rows of an attached table can collide in the parent's indexes. */
 	verify_indexes(&self, before, before != NULL || partition_page_count(relid) == 0);
+	if (self.rel != self.source)
+		verify_not_null(&self, has_new_values ? NULL : before);
 	foreach_ptr(HeapTupleData, row, new_constraints(relid, before))
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(row);
@@ -528,6 +576,20 @@ cold_constraints_verify(Oid relid, Snapshot before)
 	}
 	table_close(self.rel, NoLock);
 	table_close(self.source, NoLock);
+}
+
+void
+cold_constraints_verify(Oid relid, Snapshot before, bool has_new_values)
+{
+	const Mirror *mirror = mirror_to_verify(relid);
+
+	if (before != NULL && transparency_is_in_use())
+		verify_referrers(relid, before);
+	if (mirror == NULL)
+		return;
+	foreach_oid(table, has_new_values ?
+				mirror_source_tables(relid, AccessShareLock) : list_make1_oid(relid))
+		verify_table(mirror, table, before, has_new_values);
 }
 
 /* Returns an expression for each column of a table that is based on a domain, which checks it. */
