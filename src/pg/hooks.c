@@ -580,6 +580,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	}
 	error_context_stack = &watch;
 	ddl_protect_main_from(statement->utilityStmt);
+	lock_order_lock_transparent(statement->utilityStmt);
 	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
 		lock_order_prepare(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, CopyStmt))

@@ -137,6 +137,19 @@ messages("$CLAIM $REFRESH");
 like(messages('TABLE t'), qr/while mirror "t_lake" is detached/, 'a table that lacks hot rows cannot be used');
 is(sql("SELECT $IDS FROM t_lake"), $ALL, '... and its mirror has all rows');
 
+# ---- DDL that waits for a parallel dump ----
+
+create_and_dump();
+my $leader = $node->background_psql('shop');
+$leader->query_safe('BEGIN; LOCK t IN ACCESS SHARE MODE');
+my $migration = $node->background_psql('shop');
+$migration->query_until(qr/started/, "\\echo started\nALTER TABLE t ADD c int;\n");
+$node->poll_query_until('shop', 'SELECT count(*) > 0 FROM pg_locks WHERE NOT granted') or die 'nothing waits';
+like(messages('SET restrict_nonsystem_relation_kind = "foreign-table"; COPY t_2001 TO STDOUT'),
+	qr/could not obtain lock on relation "t"/, 'a worker of pg_dump does not wait behind DDL');
+$leader->quit;
+$migration->quit;
+
 # ---- a lake that is unreachable during the dump ----
 
 create_and_dump();

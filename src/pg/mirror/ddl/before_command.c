@@ -526,7 +526,6 @@ before_command(const Command *command)
 	 * loads the library.
 	 */
 	pending_check_run(0);
-	lock_order_lock_transparent(statement);
 	if (IsTransactionBlock())
 		lock_order_prepare(statement);
 	if (IsA(statement, AlterTableStmt))

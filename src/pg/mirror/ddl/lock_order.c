@@ -17,6 +17,7 @@
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/cold_truncate.h"
 #include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -142,6 +143,8 @@ lock_order_lock_transparent(const Node *statement)
 	bool		drops_tables = IsA(statement, DropStmt) &&
 		((DropStmt *) statement)->removeType == OBJECT_TABLE;
 
+	if (IsA(statement, TruncateStmt) && !creating_extension)
+		cold_truncate_lock((const TruncateStmt *) statement);
 	if (creating_extension || !(drops_tables || IsA(statement, AlterTableStmt)))
 		return;
 	foreach_node(RangeVar, name, blocked_relations(statement))

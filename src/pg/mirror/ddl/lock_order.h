@@ -22,8 +22,8 @@ extern void lock_order_drop_trigger(const DropStmt *drop);
 extern void lock_order_prepare(const Node *statement);
 
 /*
- * Takes all locks at once that ALTER TABLE or DROP TABLE needs on a transparent table.  A query
- * that names a partition locks its parent later, and would deadlock with the server's order.
+ * Takes all locks at once that ALTER TABLE, DROP TABLE or TRUNCATE needs on a transparent table.  A
+ * query that names a partition locks its parent later, and would deadlock with the server's order.
  */
 extern void lock_order_lock_transparent(const Node *statement);
 

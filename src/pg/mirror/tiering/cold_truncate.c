@@ -47,6 +47,21 @@ may_have_cold_rows(Oid relid)
 }
 
 void
+cold_truncate_lock(const TruncateStmt *statement)
+{
+	foreach_node(RangeVar, name, statement->relations)
+	{
+		Oid			relid = RangeVarGetRelid(name, NoLock, true);
+		const Mirror *mirror = transparent_mirror_containing(relid);
+
+		if (mirror != NULL && mirror->phase == MIRROR_TIERED &&
+			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK &&
+			(relid == mirror->source || may_have_cold_rows(relid)))
+			cold_partition_lock(mirror, relid);
+	}
+}
+
+void
 cold_truncate_prepare(const TruncateStmt *statement)
 {
 	foreach_node(RangeVar, name, statement->relations)
@@ -55,12 +70,8 @@ cold_truncate_prepare(const TruncateStmt *statement)
 		const Mirror *mirror = transparent_mirror_containing(relid);
 
 		transparency_check_attached(relid, true);
-		if (mirror == NULL || mirror->phase != MIRROR_TIERED ||
-			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) != ACLCHECK_OK)
-			continue;
-		if (relid == mirror->source || may_have_cold_rows(relid))
-			cold_partition_lock(mirror, relid);
-		if (mirror_has_cold_rows(mirror))
+		if (mirror != NULL && mirror->phase == MIRROR_TIERED && mirror_has_cold_rows(mirror) &&
+			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK)
 			(void) mirror_writer_lock(mirror->target);
 	}
 }

@@ -18,4 +18,7 @@ extern void cold_truncate(const Mirror *mirror, Oid relid);
  */
 extern void cold_truncate_prepare(const TruncateStmt *statement);
 
+/* Calls cold_partition_lock() for each table of a statement whose cold rows it could remove. */
+extern void cold_truncate_lock(const TruncateStmt *statement);
+
 #endif							/* LAKE_COLD_TRUNCATE_H */
