@@ -7,6 +7,7 @@ import twins
 REFUSALS = [
     # Scripts are written in advance, and do not know which commands will succeed.
     ("source migrate", "42P01 42P07 42701 42703", r'"(m_\w|c\d)'),
+    ("read lock change", "42P01", r'"m_\d"'),
     ("source migrate", "23502 23505 23514 21000", ""),
     ("migrate", "P0001", "m is not tiered"),
     ("migrate", "42809 42804 42P17", "partition|child table"),

@@ -20,6 +20,8 @@ from .scheduler import CANCELED
 from .transparent_scripts import ALL_ROWS
 
 COMPARED = ("read", "lock", "change")
+# The migrations that are counted separately
+COUNTED = ("stop_tiering", "truncate_with_twin", "check_constraint")
 # part of a command -> the kind of tiering that it leaves
 TIERING = {"transparent => true": "transparent", "transparent => false": "opaque", "stop_tiering": "none"}
 # cause of 40001 in READ COMMITTED -> part of its message
@@ -53,7 +55,8 @@ class TransparentRunner(Runner):
         super().__init__(counts)
         self.tiering = "none"       # a value of TIERING
         self.pending = {}           # session -> that value once it commits
-        self.before_recall = set()  # sessions whose snapshot may see an opaque tiering that has ended
+        self.outdated = set()       # sessions whose snapshot may lack rows of the twin
+        self.truncating = set()     # sessions that have yet to commit a TRUNCATE
 
     def create(self, sql):
         require(self.scheduler.monitor, sql)
@@ -87,19 +90,24 @@ class TransparentRunner(Runner):
     def end_transaction(self, session, is_committed):
         super().end_transaction(session, is_committed)
         tiering = self.pending.pop(session.name, self.tiering)
-        self.before_recall.discard(session.name)
+        self.outdated.discard(session.name)
+        has_truncated = session.name in self.truncating
+        self.truncating.discard(session.name)
         if not is_committed:
             return
         # An older snapshot still sees the table as it was then, with only its hot rows.
-        if (self.tiering, tiering) == ("opaque", "none"):
-            self.before_recall |= {name for name, block in self.blocks.items() if block.start is not None}
+        # TRUNCATE ignores snapshots on any table.
+        if has_truncated or (self.tiering, tiering) == ("opaque", "none"):
+            self.outdated |= {name for name, block in self.blocks.items() if block.start is not None}
         self.tiering = tiering
 
     def check_success(self, block, statement, result):
         self.pending |= {statement.session: kind for text, kind in TIERING.items() if text in statement.sql}
+        if "truncate_with_twin" in statement.sql:
+            self.truncating.add(statement.session)
         if statement.kind not in COMPARED:
-            self.counts["succeeded", "stop_tiering" if "stop_tiering" in statement.sql else statement.kind] += 1
-        elif self.tiering != "opaque" and statement.session not in self.before_recall:
+            self.counts["succeeded", next((name for name in COUNTED if name in statement.sql), statement.kind)] += 1
+        elif self.tiering != "opaque" and statement.session not in self.outdated:
             self.compare(statement, result)
             self.counts[f"compared {statement.kind}", block.level] += 1
             self.counts["compared as", statement.session] += 1

@@ -24,8 +24,14 @@ BEGIN
 	RETURN NULL;
 END $$;
 
-CREATE TRIGGER report_expected BEFORE UPDATE OR DELETE ON m
-	FOR EACH STATEMENT WHEN (current_query() LIKE '% -- %') EXECUTE FUNCTION report_expected();
+-- A partition does not inherit this trigger.
+CREATE PROCEDURE report_changes(rel regclass) LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE format('CREATE TRIGGER report_expected BEFORE UPDATE OR DELETE ON %s FOR EACH STATEMENT
+		WHEN (current_query() LIKE %L) EXECUTE FUNCTION report_expected()', rel, '% -- %');
+END $$;
+
+SELECT run(format('CALL report_changes(%L)', relname)) FROM pg_class WHERE relname ~ '^m(_\d)?$';
 CREATE TRIGGER report_affected AFTER UPDATE OR DELETE ON m
 	FOR EACH ROW EXECUTE FUNCTION report_affected();
 
@@ -35,6 +41,49 @@ BEGIN
 	IF (SELECT tiering_column IS NULL FROM lake.mirrors WHERE source = 'm'::regclass) THEN
 		RAISE 'm is not tiered';
 	END IF;
+END $$;
+
+CREATE PROCEDURE require_transparency() LANGUAGE plpgsql AS $$
+BEGIN
+	IF (SELECT transparent IS NOT TRUE FROM lake.mirrors WHERE source = 'm'::regclass) THEN
+		RAISE 'm is not tiered transparently';
+	END IF;
+END $$;
+
+-- The callers of the remaining procedures have locked m.
+
+CREATE PROCEDURE truncate_with_twin(name text, bounds text) LANGUAGE plpgsql AS $$
+BEGIN
+	CALL require_transparency();
+	EXECUTE format('TRUNCATE %s; SELECT record_row(-1, to_jsonb(twin)) FROM twin WHERE %s', name, bounds);
+END $$;
+
+CREATE TABLE versions (v integer PRIMARY KEY);
+INSERT INTO versions VALUES (0), (1);
+
+-- Returns the SQLSTATE of a command that may violate a constraint, and undoes it.
+CREATE FUNCTION outcome(command text) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+	EXECUTE command;
+	RAISE SQLSTATE 'UNDO0';
+EXCEPTION WHEN integrity_constraint_violation OR SQLSTATE 'UNDO0' THEN
+	RETURN SQLSTATE;
+END $$;
+
+CREATE PROCEDURE check_constraint(definition text) LANGUAGE plpgsql AS $$
+BEGIN
+	CALL require_transparency();
+	ASSERT outcome('ALTER TABLE m ADD ' || definition) =
+		outcome('CREATE TABLE twin_copy AS TABLE twin; ALTER TABLE twin_copy ADD ' || definition),
+		'a new constraint has another outcome than on the twin';
+END $$;
+
+CREATE PROCEDURE check_keys() LANGUAGE plpgsql AS $$
+BEGIN
+	ASSERT NOT EXISTS (
+		SELECT FROM (SELECT * FROM twin ORDER BY at LIMIT 3) oldest
+		WHERE outcome(format('INSERT INTO m (id, at) VALUES (%s, %L)', id, at)) <> '23505'),
+		'a key was accepted twice';
 END $$;
 
 DO $$ BEGIN CREATE ROLE tenant; EXCEPTION WHEN duplicate_object THEN END $$;

@@ -15,6 +15,7 @@ LEVELS = ["", " ISOLATION LEVEL REPEATABLE READ", " ISOLATION LEVEL SERIALIZABLE
 KEEP_LOCAL = [200, 130, 90, 30]     # in days; a script goes from left to right
 RECENT = f"at > ago({HOT_DAYS})"    # No cold row satisfies this,
 FOREIGN = "tenant = 2"              # and the tenant sees no row that satisfies this.
+CONSTRAINTS = ["CHECK (v < 2)", "UNIQUE (tenant, v, at)", "UNIQUE (id, v, at)", "FOREIGN KEY (v) REFERENCES versions"]
 REFRESH = "CALL lake.refresh_mirrors()"
 # kind of line -> probability of a pause, injection points
 POINTS = {"change": (0.3, ["cold-rows-checked"]),
@@ -77,6 +78,25 @@ class TransparentScript:
             f"id = {latest}", f"id >= {latest}", f"id = {self.random.randrange(self.rows)}", RECENT, FOREIGN, "true",
             f"at {self.choice('<', '=', '>=')} ago({self.random.choice(AGES)})"])
 
+    def table(self):
+        """Returns a name for some rows of m, and the condition that those rows satisfy."""
+        if self.layout == "plain":
+            return "ONLY m", "true"
+        number = self.random.randrange(len(BOUNDS) - 1)
+        old, new = BOUNDS[number:number + 2]
+        return f"{self.random.choice(['', 'ONLY '])}m_{number}", f"at >= ago({old}) AND at < ago({new})"
+
+    def other_name(self, _):
+        """The tenant has no privileges on partitions, so only the owner does this."""
+        table, bounds = self.table()
+        condition = self.condition()
+        rows, expected = f"{table} WHERE {condition}", f"{bounds} AND {condition}"
+        return self.random.choice([
+            ("read", with_twin(f"SELECT * FROM {rows}", expected)),
+            ("lock", with_twin(f"SELECT * FROM {rows} FOR UPDATE", expected) + f" -- {expected}"),
+            ("change", f"UPDATE {table} SET v = v + 1 WHERE {condition} -- {expected}"),
+            ("change", f"DELETE FROM {rows} -- {expected}")])
+
     def read(self, _):
         condition = self.condition()
         return "read", self.choice(
@@ -109,7 +129,9 @@ class TransparentScript:
 
     def application(self, name):
         """Yields the kinds and statements of one session without end."""
-        weights = {self.read: 4, self.change: 4, self.lock: 1.5, self.add: 3, self.erase: 0.4 * (name == "owner")}
+        weights = {self.read: 4, self.change: 4, self.lock: 1.5, self.add: 3}
+        if name == "owner":
+            weights |= {self.erase: 0.4, self.other_name: 4}
         while True:
             length = self.random.choice([0, 1, 2, 3])
             if length:
@@ -144,13 +166,18 @@ class TransparentScript:
     def migrations(self):
         """Returns the commands of a few transactions, after which the table is transparent."""
         number = self.random.randrange(len(BOUNDS) - 2)
-        options = [[self.policy(True)],
+        table, bounds = self.table()
+        constraint = self.random.choice(CONSTRAINTS)
+        options = [[self.policy(True), f"LOCK m; CALL truncate_with_twin('{table}', '{bounds}')"],
+                   [self.policy(True), f"LOCK m; CALL check_constraint('{constraint}'); CALL check_keys()"],
+                   [self.policy(True)],
                    ["SELECT lake.stop_tiering('m')", self.policy(True)],
                    ["SELECT lake.set_tiering('m', transparent => false)", self.policy(True)],
                    ["ALTER TABLE m ADD c0 integer DEFAULT 3", self.choice("ALTER TABLE m DROP c0", self.policy(True))],
                    [self.choice("CREATE INDEX ON m (v)", "ALTER POLICY own ON m USING (1 = tenant)"), self.policy(True)]]
         if self.layout != "plain":
-            options.append([f"DROP TABLE m_{number}; CALL require_tiering()", self.partition(number)])
+            options.append([f"DROP TABLE m_{number}; CALL require_tiering()",
+                            f"{self.partition(number)}; CALL report_changes('m_{number}')"])
         return self.random.choice(options)
 
     def administrator(self):
