@@ -86,7 +86,10 @@ delete_rows(void *arg)
 	/* This version still has the rows of the command's other leaves too. */
 	const LakeSnapshot *before = lake_relation_open_latest(target)->snapshot;
 
-	/* Maintenance may just have committed that version, and the tag must find it. */
+	/*
+	 * Maintenance may just have committed that version, and the tag must find
+	 * it.
+	 */
 	PushCopiedSnapshot(GetLatestSnapshot());
 	if (internal_run(internal_delete(&self->scope, target, self->condition), NULL, NULL) > 0 &&
 		before != NULL)
