@@ -14,6 +14,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_trigger.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -40,6 +41,35 @@ typedef struct Truncation
 	const char *condition;
 } Truncation;
 
+/* Do the bounds of a partition admit cold rows?  Keeps no lock, since it will be upgraded. */
+static bool
+may_have_cold_rows(Oid relid)
+{
+	const Mirror *mirror;
+	bool		result;
+
+	LockRelationOid(relid, AccessShareLock);
+	mirror = transparent_mirror_containing(relid);
+	result = mirror != NULL && !cold_partition_is_recent(mirror, relid);
+	UnlockRelationOid(relid, AccessShareLock);
+	return result;
+}
+
+void
+cold_truncate_lock(const TruncateStmt *statement)
+{
+	foreach_node(RangeVar, name, statement->relations)
+	{
+		Oid			relid = RangeVarGetRelid(name, NoLock, true);
+		const Mirror *mirror = transparent_mirror_containing(relid);
+
+		if (mirror != NULL && mirror->phase == MIRROR_TIERED &&
+			pg_class_aclcheck(relid, GetUserId(), ACL_TRUNCATE) == ACLCHECK_OK &&
+			(relid == mirror->source || may_have_cold_rows(relid)))
+			cold_partition_lock(mirror, relid);
+	}
+}
+
 void
 cold_truncate_prepare(const TruncateStmt *statement)
 {
@@ -65,10 +95,16 @@ delete_rows(void *arg)
 	/* This version still has the rows of the command's other leaves too. */
 	const LakeSnapshot *before = lake_relation_open_latest(target)->snapshot;
 
+	/*
+	 * Maintenance may just have committed that version, and the tag must find
+	 * it.
+	 */
+	PushCopiedSnapshot(GetLatestSnapshot());
 	if (internal_run(internal_delete(&self->scope, target, self->condition), NULL, NULL) > 0 &&
 		before != NULL)
 		cold_rows_retain_version(target, before,
 								 psprintf("truncate_" INT64_FORMAT, (int64) before->id));
+	PopActiveSnapshot();
 }
 
 [[noreturn]] static void
@@ -100,9 +136,7 @@ remove_cold_rows(const Mirror *mirror, Oid relid)
 
 	caller = mirror_writer_become(mirror);
 	CommandCounterIncrement();
-	PushCopiedSnapshot(GetLatestSnapshot());
 	cold_rows_change(mirror, delete_rows, &self);
-	PopActiveSnapshot();
 	identity_restore(&caller);
 
 	/* An older snapshot would see the cold rows without the hot ones. */
