@@ -93,7 +93,10 @@ INSERT INTO statements (statement) VALUES
   ('SELECT e.id FROM events e JOIN parted p USING (id) WHERE id = %s FOR UPDATE'),
   ('SELECT id FROM events WHERE id >= %s ORDER BY id LIMIT 1 FOR UPDATE'),
   ('SELECT id FROM events WHERE id >= %s - 1 ORDER BY id LIMIT 1 OFFSET 1 FOR UPDATE'),
-  ('SELECT s.id FROM tenants t, LATERAL (SELECT id FROM events WHERE id = %s AND t.id = 0 FOR UPDATE) s');
+  ('SELECT s.id FROM tenants t, LATERAL (SELECT id FROM events WHERE id = %s AND t.id = 0 FOR UPDATE) s'),
+  ('DELETE FROM events WHERE ctid = ANY (ARRAY(SELECT ctid FROM events WHERE id = %s LIMIT 9)) RETURNING id'),
+  ('DELETE FROM parted WHERE (tableoid, ctid) IN (SELECT tableoid, ctid FROM parted WHERE id = %s) RETURNING id'),
+  ('WITH k AS (SELECT ctid FROM events WHERE id = %s LIMIT 9) UPDATE events e SET amount = 1 FROM k WHERE e.ctid = k.ctid RETURNING id');
 CREATE VIEW results AS
 SELECT n, try(format(statement, 3)) AS hot, try(format(statement, 39)) AS cold,
   try(format(statement, 41)) AS late, try(format(statement, 99)) AS missing

@@ -130,6 +130,7 @@ expand_query(ExpandWalk *walk, Query *query)
 	walk->tables += own_tables;
 	if (own_tables > 0)
 	{
+		lock_rows_chosen_by_ctid(query, walk->outer);
 		source_limit_add_cutoff(query);
 		replace_read_tables(query);
 	}

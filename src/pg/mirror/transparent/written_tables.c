@@ -6,7 +6,9 @@
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "miscadmin.h"
+#include "parser/analyze.h"
 #include "parser/parse_relation.h"
 #include "parser/parsetree.h"
 
@@ -35,6 +37,61 @@ is_written(Query *query, Index rtindex)
 	if (rtindex == query->resultRelation)
 		return query->commandType != CMD_INSERT;
 	return get_parse_rowmark(query, rtindex) != NULL;
+}
+
+/* Does one of some query levels update, delete or merge into a table? */
+static bool
+is_target(const List *levels, Oid relid)
+{
+	foreach_node(Query, level, levels)
+	{
+		if (level->resultRelation > 0 && level->commandType != CMD_INSERT &&
+			rt_fetch(level->resultRelation, level->rtable)->relid == relid)
+			return true;
+	}
+	return false;
+}
+
+/* Is a query a SELECT that has no locking clause, but could have one? */
+static bool
+accepts_locking_clause(const Query *query)
+{
+	return query->commandType == CMD_SELECT && query->rowMarks == NIL &&
+		query->setOperations == NULL && query->distinctClause == NIL &&
+		query->groupClause == NIL && query->groupingSets == NIL && query->havingQual == NULL &&
+		!query->hasAggs && !query->hasWindowFuncs && !query->hasTargetSRFs;
+}
+
+/* Does a query return the ctid of one of its entries as a column? */
+static bool
+returns_ctid(const Query *query, Index rtindex)
+{
+	foreach_node(TargetEntry, entry, query->targetList)
+	{
+		const Var  *var = (const Var *) entry->expr;
+
+		if (IsA(var, Var) && var->varno == rtindex && var->varlevelsup == 0 &&
+			var->varattno == SelfItemPointerAttributeNumber)
+			return true;
+	}
+	return false;
+}
+
+void
+lock_rows_chosen_by_ctid(Query *query, const List *outer)
+{
+	if (!accepts_locking_clause(query))
+		return;
+	foreach_ptr(const RangeTblRef, item, query->jointree->fromlist)
+	{
+		const RangeTblEntry *rte;
+
+		if (!IsA(item, RangeTblRef) || !returns_ctid(query, item->rtindex))
+			continue;
+		rte = rt_fetch(item->rtindex, query->rtable);
+		if (tier_union_mirror(rte) != NULL && is_target(outer, rte->relid))
+			applyLockingClause(query, item->rtindex, LCS_FORKEYSHARE, LockWaitBlock, false);
+	}
 }
 
 Query *

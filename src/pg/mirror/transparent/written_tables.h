@@ -19,6 +19,13 @@ typedef struct WrittenTable
  */
 extern List *written_tables(Query *query);
 
+/*
+ * Gives a subquery FOR KEY SHARE if it returns the ctid of a transparent table that an enclosing
+ * level changes, as in "DELETE ... WHERE ctid IN (SELECT ctid ... LIMIT 1000)".  That recalls its
+ * cold rows, which would otherwise have no ctid.  outer lists the enclosing Querys.
+ */
+extern void lock_rows_chosen_by_ctid(Query *query, const List *outer);
+
 /* Returns the subquery of an entry if it only inherits a locking clause, or else NULL. */
 extern Query *covered_subquery(const RangeTblEntry *rte);
 
