@@ -41,6 +41,7 @@ TABLE leaves;
 -- It gives way to a new partition, also while a foreign key refers to the table.
 CREATE TABLE child (id int, at date, FOREIGN KEY (id, at) REFERENCES log);
 INSERT INTO child VALUES (4, '2003-03-01');
+CREATE TABLE log_spring PARTITION OF log FOR VALUES FROM ('2001-01-01') TO ('2001-06-01') PARTITION BY HASH (id);
 CREATE TABLE log_spring PARTITION OF log FOR VALUES FROM ('2001-01-01') TO ('2001-06-01');
 TABLE leaves;
 CREATE TABLE log_first (LIKE log);

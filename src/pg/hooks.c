@@ -46,6 +46,7 @@
 #include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/ddl/whole_restore.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
@@ -543,6 +544,8 @@ run_with_cold_rows(UtilityCall *call, bool is_read_only_tree)
 		cold_truncate_prepare((const TruncateStmt *) statement);
 	run_next_utility(call, is_read_only_tree);
 	gap_partitions_replace(gaps);
+	if (IsBinaryUpgrade && IsA(statement, CreateTrigStmt))
+		mirror_guard_upgraded((const CreateTrigStmt *) statement);
 	if (copy != NULL && copy->is_from)
 		whole_restore_check(RangeVarGetRelid(copy->relation, NoLock, true));
 }

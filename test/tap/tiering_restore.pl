@@ -169,5 +169,20 @@ is(sql('COPY t_new (id) TO STDOUT'), '4', 'a recent partition needs no lake');
 like(client('pg_dump', '-f', "$dir/failed"), qr/error:/, 'a dump fails without the lake');
 is(client('pg_dump', '-f', "$dir/partial", '--exclude-table-data=t_*'), '', '... unless it omits the rows');
 
+# ---- pg_upgrade to a cluster that does not preload the library ----
+
+create_and_dump();
+my $bindir = sql(q{SELECT setting FROM pg_config WHERE name = 'BINDIR'});
+my $old = $node;
+$old->stop;
+$node = PostgreSQL::Test::Cluster->new('upgraded');
+init_node($node);
+chdir $dir or die "cannot enter $dir: $!";
+command_ok([ 'pg_upgrade', '--no-sync', '-b', $bindir, '-B', $bindir, '-d', $old->data_dir, '-D', $node->data_dir,
+		'-s', $node->host, '-p', $old->port, '-P', $node->port ], 'pg_upgrade');
+chdir q{/};
+$node->start;
+like(messages("TABLE $_"), qr/lakefdw is not preloaded/, "$_ does not return just its hot rows") foreach qw(t t_2001);
+
 $node->stop;
 done_testing();

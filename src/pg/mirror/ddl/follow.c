@@ -240,6 +240,9 @@ objects_changed(const Command *command)
 		if (!relation_exists(relid) || creates_lone_table(command->statement))
 			continue;
 
+		if (IsA(command->statement, CreateStmt))
+			gap_check_new_partition(relid);
+
 		/* A new index changes neither the columns nor the key. */
 		if (!IsA(command->statement, IndexStmt))
 			relation_changed(relid, command);

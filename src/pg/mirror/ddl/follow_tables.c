@@ -28,6 +28,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_partition.h"
+#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/cold_constraints.h"
@@ -153,6 +154,7 @@ partition_attached(const Command *command, Oid parent, Oid child)
 {
 	subscription_check_partition(child);
 	transparency_check_parents(child);
+	gap_check_new_partition(child);
 	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
 		if (is_tiered(mirror))

@@ -567,6 +567,22 @@ mirror_adopt(Oid source, const char *name)
 				errdetail("Its mirror has not been restored with it, or has another owner."));
 }
 
+void
+mirror_guard_upgraded(const CreateTrigStmt *trigger)
+{
+	Oid			source = RangeVarGetRelid(trigger->relation, NoLock, false);
+
+	/* The private tables are still empty, so only the labels tell. */
+	foreach_oid(relid, foreign_tables_list(InvalidOid))
+	{
+		const Mirror *mirror = mirror_get(relid);
+
+		if (mirror != NULL && mirror->is_transparent && mirror->owner == relation_owner(source) &&
+			strcmp(trigger->trigname, mirror_trigger_name(mirror->name, false)) == 0)
+			(void) table_guard_set(relid, find_all_inheritors(source, AccessShareLock, NULL));
+	}
+}
+
 /*
  * Has nothing but a restore touched the mirror and its source?  DDL and detaching count as changes
  * in the state, but loading rows does not.
@@ -783,14 +799,7 @@ finish_restore(void *arg)
 
 	if (mirror == NULL)
 		return;
-
-	/* pg_upgrade omits the guards. */
-	if (mirror->phase == MIRROR_TIERED)
-	{
-		LockRelationOid(mirror->source, ShareUpdateExclusiveLock);
-		mirror_set_guards(mirror, mirror->source);
-	}
-	else if (mirror->phase == MIRROR_RESTORED)
+	if (mirror->phase == MIRROR_RESTORED)
 		attach_resume(refresh_lock(mirror->target));
 	else if (mirror->phase == MIRROR_DETACHED)
 	{
@@ -808,9 +817,7 @@ mirror_finish_restore(void)
 	{
 		const Mirror *mirror = mirror_get(relid);
 
-		if (mirror == NULL || mirror->phase == MIRROR_PLAIN ||
-			(mirror->phase == MIRROR_TIERED &&
-			 (!mirror->is_transparent || table_guard_list(relid) != NIL)))
+		if (mirror == NULL || mirror->phase == MIRROR_PLAIN || mirror->phase == MIRROR_TIERED)
 			continue;
 		ddl_push_snapshot();
 		try_restoring(finish_restore, &relid, get_rel_name(relid));

@@ -37,6 +37,9 @@ extern void mirror_restore_row(const TupleTableSlot *slot);
  */
 extern void mirror_adopt(Oid source, const char *name);
 
+/* Gives a transparent table its guards once pg_upgrade has created its trigger. */
+extern void mirror_guard_upgraded(const CreateTrigStmt *trigger);
+
 /*
  * Ends a restore, once the catalog is claimed.  Resumes each restored mirror whose source matches
  * its lake table, and detaches the others with a warning.  After an error, such as an outage, a

@@ -310,6 +310,21 @@ gap_partitions_yield(const Node *statement, const char *text)
 	return gaps;
 }
 
+void
+gap_check_new_partition(Oid relid)
+{
+	const Mirror *mirror = transparent_mirror_containing(relid);
+
+	if (mirror != NULL && mirror->phase == MIRROR_TIERED && relid != mirror->source &&
+		get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE && mirror_has_cold_rows(mirror) &&
+		cold_partition_has_rows(mirror, relid))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("partition \"%s\" cannot be partitioned because cold rows belong to it",
+					   get_rel_name(relid)),
+				errhint("Use an ordinary partition for those rows."));
+}
+
 bool
 gap_partition_ignores(const Node *statement)
 {

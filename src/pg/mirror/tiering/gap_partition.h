@@ -34,6 +34,9 @@ extern bool gap_partition_is_marked(Oid relid);
  */
 extern List *gap_partitions_yield(const Node *statement, const char *text);
 
+/* Raises 0A000 if a new partition gets cold rows, but is partitioned, and so may lack a leaf. */
+extern void gap_check_new_partition(Oid relid);
+
 /* Is this a DETACH of a gap partition by its owner, which must do nothing?  Gives a notice. */
 extern bool gap_partition_ignores(const Node *statement);
 
