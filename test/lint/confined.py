@@ -36,6 +36,8 @@ RULES = [
     Rule(r"SPI_(exec|prepare|cursor_open|cursor_parse)\w*", [],
          "use pg/util/internal_query.h or pg/util/ddl_command.h",
          "SPI_execute_with_args(sql, 0, NULL, NULL, NULL, true, 0);"),
+    Rule(r"CacheRegisterRelcacheCallback", ["util/relcache_listener.c"], "use relcache_listen()",
+         "CacheRegisterRelcacheCallback(forget, 0);"),
     Rule(r"ProcessUtility", ["util/ddl_command.c"], "use pg/util/ddl_command.h",
          "ProcessUtility(plan, sql, false, context, NULL, NULL, dest, NULL);"),
     Rule(r"standard_ProcessUtility", ["hooks.c", "table_syntax/hook_chain.c", "table_syntax/table_statements.c"],

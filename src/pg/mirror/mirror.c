@@ -42,6 +42,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/relation_locks.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
@@ -205,7 +206,7 @@ load_definition(Oid relid)
 	uint64		invalidations;
 
 	if (!has_callback)
-		CacheRegisterRelcacheCallback(forget_mirror, 0);
+		relcache_listen(forget_mirror);
 	has_callback = true;
 
 	/*

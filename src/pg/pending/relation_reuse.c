@@ -40,6 +40,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/stats/io_stats.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/runtime_pg.h"
 
 #define MAX_IDLE_RELATIONS	32
@@ -73,7 +74,7 @@ xact_callback(XactEvent event, void *arg)
 void
 relation_reuse_init(void)
 {
-	CacheRegisterRelcacheCallback(relcache_callback, 0);
+	relcache_listen(relcache_callback);
 	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, syscache_callback, 0);
 	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, syscache_callback, 0);
 	CacheRegisterSyscacheCallback(USERMAPPINGOID, syscache_callback, 0);

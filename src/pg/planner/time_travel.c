@@ -36,6 +36,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/system_scan.h"
 
 /* Position of the first argument of lake.at after the table */
@@ -531,5 +532,5 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 void
 time_travel_init(void)
 {
-	CacheRegisterRelcacheCallback(invalidate_queries, (Datum) 0);
+	relcache_listen(invalidate_queries);
 }

@@ -26,6 +26,7 @@
 #include "io/object_version.h"
 #include "pg/relation/recent_version.h"
 #include "pg/util/compat.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/runtime_pg.h"
 
 /* Limits how long estimates can ignore the rows that another session has added. */
@@ -85,7 +86,7 @@ recent_version_keep(const LakeRelation *relation, const TableHandle *handle)
 		!OidIsValid(relation->relid))
 		return;
 	if (!is_registered)
-		CacheRegisterRelcacheCallback(forget_table, 0);
+		relcache_listen(forget_table);
 	is_registered = true;
 	forget_table(0, relation->relid);
 	if (list_length(versions) == MAX_VERSIONS)

@@ -24,6 +24,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/grant_limit.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/runtime_pg.h"
 
 /* A version of a lake table's schema for which a foreign table has passed check_names() */
@@ -87,7 +88,7 @@ find_neighbors(Oid relid, const char *uuid)
 
 	if (catalog_changes == 0)
 	{
-		CacheRegisterRelcacheCallback(count_change, 0);
+		relcache_listen(count_change);
 		catalog_changes = 1;
 	}
 	if (lone->relid == relid && lone->catalog_changes == catalog_changes &&

@@ -26,6 +26,7 @@
 
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/relcache_listener.h"
 
 #define UPDATE_HINT "Run ALTER EXTENSION lakefdw UPDATE."
 
@@ -152,7 +153,7 @@ is_member(Oid relid)
 			return true;
 	}
 	if (!has_callback)
-		CacheRegisterRelcacheCallback(forget_member, (Datum) 0);
+		relcache_listen(forget_member);
 	has_callback = true;
 	if (getExtensionOfObject(RelationRelationId, relid) != get_extension_oid("lakefdw", false))
 		return false;

@@ -31,6 +31,7 @@
 
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/system_scan.h"
 
 /*
@@ -179,7 +180,7 @@ has_lake_partition(Oid relid)
 	MemoryContext caller;
 
 	if (!has_callback)
-		CacheRegisterRelcacheCallback(invalidate_plain_parents, (Datum) 0);
+		relcache_listen(invalidate_plain_parents);
 	has_callback = true;
 	if (!plain_parents_valid)
 	{

@@ -37,6 +37,7 @@
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/mirror/transparent/new_keys.h"
 #include "pg/util/compat.h"
+#include "pg/util/relcache_listener.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
 
@@ -169,7 +170,7 @@ open_capture(const TriggerData *data, Relation *queue)
 		HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(Capture)};
 
 		captures = hash_create("mirror triggers", 16, &control, HASH_ELEM | HASH_BLOBS);
-		CacheRegisterRelcacheCallback(invalidate_captures, 0);
+		relcache_listen(invalidate_captures);
 	}
 	/* Tiering can begin while this transaction holds all of its locks. */
 	AcceptInvalidationMessages();
