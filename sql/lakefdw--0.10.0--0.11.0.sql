@@ -149,17 +149,23 @@ COMMENT ON TABLE lake_private.cold_versions IS
   'internal: the last version of a mirror whose cold rows no other engine has changed';
 CREATE INDEX cold_versions_target ON lake_private.cold_versions (target);
 
-CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") RETURNS anyelement
+CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, internal, VARIADIC "any") RETURNS anyelement
   AS 'MODULE_PATHNAME', 'lakefdw_key_boundary' LANGUAGE C STABLE PARALLEL SAFE;
 COMMENT ON FUNCTION lake_private.key_boundary IS
   'internal: like tiering_boundary, but returns -infinity if no old row has a key';
+
+CREATE FUNCTION lake_private.range_boundary(regclass, anyelement, internal, VARIADIC "any") RETURNS anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_range_boundary' LANGUAGE C STABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.range_boundary IS
+  'internal: like tiering_boundary, but returns -infinity if no old row has a key within some bounds';
 
 CREATE FUNCTION lake_private.recall_conflicts(internal, "any", oid, boolean) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake_private.recall_conflicts IS
   'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';
 
-GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
+GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.range_boundary,
+  lake_private.recall_conflicts TO PUBLIC;
 
 CREATE FUNCTION lake_private.guard(oid) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_guard' LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE;

@@ -1696,7 +1696,7 @@ CREATE FUNCTION lake.set_tiering(source regclass, "column" name = NULL,
 COMMENT ON FUNCTION lake.set_tiering IS
   'sets how long the rows of a mirrored table stay in the table and in the lake';
 
--- The planner puts calls of these four functions into queries on transparent tables.
+-- The planner puts calls of these five functions into queries on transparent tables.
 CREATE FUNCTION lake_private.tiering_boundary(regclass, anyelement) RETURNS anyelement
   AS 'MODULE_PATHNAME', 'lakefdw_tiering_boundary' LANGUAGE C STABLE PARALLEL SAFE;
 COMMENT ON FUNCTION lake_private.tiering_boundary IS
@@ -1709,17 +1709,23 @@ COMMENT ON FUNCTION lake_private.system_column IS
 
 GRANT EXECUTE ON FUNCTION lake_private.tiering_boundary, lake_private.system_column TO PUBLIC;
 
-CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, VARIADIC "any") RETURNS anyelement
+CREATE FUNCTION lake_private.key_boundary(regclass, anyelement, internal, VARIADIC "any") RETURNS anyelement
   AS 'MODULE_PATHNAME', 'lakefdw_key_boundary' LANGUAGE C STABLE PARALLEL SAFE;
 COMMENT ON FUNCTION lake_private.key_boundary IS
   'internal: like tiering_boundary, but returns -infinity if no old row has a key';
+
+CREATE FUNCTION lake_private.range_boundary(regclass, anyelement, internal, VARIADIC "any") RETURNS anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_range_boundary' LANGUAGE C STABLE PARALLEL SAFE;
+COMMENT ON FUNCTION lake_private.range_boundary IS
+  'internal: like tiering_boundary, but returns -infinity if no old row has a key within some bounds';
 
 CREATE FUNCTION lake_private.recall_conflicts(internal, "any", oid, boolean) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_recall_conflicts' LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake_private.recall_conflicts IS
   'internal: moves back the cold rows that a row of INSERT ... ON CONFLICT collides with';
 
-GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.recall_conflicts TO PUBLIC;
+GRANT EXECUTE ON FUNCTION lake_private.key_boundary, lake_private.range_boundary,
+  lake_private.recall_conflicts TO PUBLIC;
 
 CREATE FUNCTION lake_private.guard(oid) RETURNS boolean
   AS 'MODULE_PATHNAME', 'lakefdw_guard' LANGUAGE C IMMUTABLE STRICT PARALLEL SAFE;

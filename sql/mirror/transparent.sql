@@ -147,7 +147,7 @@ SET plan_cache_mode = force_generic_plan;
 PREPARE since (timestamptz) AS SELECT count(*) FROM events WHERE at >= $1;
 EXECUTE since (ago(30));
 SELECT try('EXECUTE since (ago(1000))') ~ '^ERROR', try('SELECT id FROM events WHERE id = 39') ~ '^ERROR';
-SELECT try('SELECT id FROM parted ORDER BY id LIMIT 2') ~ '^ERROR', try('SELECT id FROM events ORDER BY at DESC LIMIT 2');
+SELECT try('SELECT id FROM parted ORDER BY id DESC LIMIT 2') ~ '^ERROR', try('SELECT id FROM events ORDER BY at DESC LIMIT 2');
 SELECT try('SELECT count(*) FROM events WHERE at > (SELECT ago(30))'),
   try('SELECT count(*) FROM events WHERE at > (SELECT ago(1000))') ~ '^ERROR';
 SELECT try($$SELECT count(*) FROM parted WHERE at BETWEEN now() - interval '9 days' AND now()$$);

@@ -235,6 +235,7 @@ lake_relation_info(COMPAT_SIMPLE_REL_PARAMETERS)
 	if (rte->rtekind != RTE_RELATION)
 		return;
 	mirror_hide_indexes(rte->relid, rel);
+	source_limit_share_cutoff(root, rel);
 	whole_table_choose(root, rel);
 	whole_table_estimate_source(root, rel);
 	not_null_mask(root, rte->relid, rel);

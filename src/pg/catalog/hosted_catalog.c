@@ -405,7 +405,7 @@ hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple, CatalogEntry *row)
 	row->location = hosted_heap_text(heap, tuple, HOSTED_METADATA_LOCATION);
 }
 
-bool
+HeapTuple
 hosted_catalog_find(const LakeServerOptions *options, TableIdent ident,
 					Snapshot snapshot, CatalogEntry *row)
 {
@@ -419,12 +419,12 @@ hosted_catalog_find(const LakeServerOptions *options, TableIdent ident,
 	values[HOSTED_TABLE_NAMESPACE] = ident.name_space;
 	values[HOSTED_TABLE_NAME] = ident.name;
 	scan = hosted_heap_scan(&heap, snapshot, values, HOSTED_KEY_COLUMNS);
-	tuple = systable_getnext(scan);
+	tuple = heap_copytuple(systable_getnext(scan));
 	if (tuple != NULL)
 		hosted_heap_entry(&heap, tuple, row);
 	systable_endscan(scan);
 	hosted_heap_close(&heap);
-	return tuple != NULL;
+	return tuple;
 }
 
 /* Is name_space equal to ancestor, or nested in it as "a.b" is in "a"? */

@@ -8,6 +8,7 @@
 #ifndef LAKE_HOSTED_CATALOG_H
 #define LAKE_HOSTED_CATALOG_H
 
+#include "access/htup.h"
 #include "access/genam.h"
 #include "nodes/parsenodes.h"
 
@@ -20,11 +21,11 @@ extern bool hosted_catalog_is_inserting;
 
 /*
  * Reads a table's row under an MVCC snapshot, so that SSI tracks the read.
- * Returns false if there is none.  See hosted_heap_open() for errors.
+ * Returns a copy of its tuple, or NULL if there is none.  See hosted_heap_open() for errors.
  */
-extern bool hosted_catalog_find(const LakeServerOptions *options,
-								TableIdent ident,
-								Snapshot snapshot, CatalogEntry *row);
+extern HeapTuple hosted_catalog_find(const LakeServerOptions *options,
+									 TableIdent ident,
+									 Snapshot snapshot, CatalogEntry *row);
 
 /*
  * Returns a CatalogEntry for each table and view of a namespace, or of all

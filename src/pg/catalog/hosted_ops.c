@@ -59,7 +59,7 @@ hosted_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
 	if (snapshot != NULL)
 		hosted_ssi_read(server, ident, snapshot);
 	if (snapshot == NULL ? !hosted_catalog_latest(server, ident, &entry) :
-		!hosted_catalog_find(server, ident, snapshot, &entry))
+		hosted_catalog_find(server, ident, snapshot, &entry) == NULL)
 	{
 		Placeholder placeholder;
 

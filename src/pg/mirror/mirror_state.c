@@ -25,6 +25,7 @@
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
+#include "pg/mirror/cold/known_row.h"
 #include "pg/mirror/cold/mirror_records.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
@@ -99,6 +100,8 @@ mirror_state_read(Oid target, Snapshot snapshot)
 			state.tiering.refresh = DatumGetInt64(values[STATE_EVICTED_REFRESH]);
 			state.tiering.restore = DatumGetInt16(values[STATE_RESTORE]);
 			state.tiering.dumped_rows = DatumGetInt64(values[STATE_DUMPED_ROWS]);
+			known_row_put((KnownRowKey) {KNOWN_TIERING, target}, tuple, &state.tiering.boundary,
+						  sizeof state.tiering.boundary);
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
@@ -110,6 +113,24 @@ mirror_state_read(Oid target, Snapshot snapshot)
 	if (!state.is_copied)
 		add_stale_rows(&state, MIRROR_ALL_ROWS, 0);
 	return state;
+}
+
+bool
+mirror_state_knows_boundary(Oid target, Snapshot snapshot, Timestamp *boundary)
+{
+	const Timestamp *known = known_row_get((KnownRowKey) {KNOWN_TIERING, target}, snapshot);
+
+	if (known != NULL)
+		*boundary = *known;
+	return known != NULL;
+}
+
+bool
+mirror_state_knows_latest(Oid target, Snapshot snapshot)
+{
+	KnownRowKey key = {KNOWN_TIERING, target};
+
+	return known_row_get(key, snapshot) != NULL && known_row_get(key, SnapshotSelf) != NULL;
 }
 
 /*

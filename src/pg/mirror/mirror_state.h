@@ -70,6 +70,14 @@ typedef struct MirrorState
 extern MirrorState mirror_state_read(Oid target, Snapshot snapshot);
 
 /*
+ * Shortcuts for mirror_state_read(), which return false unless the session has read the state of
+ * tiering that an MVCC snapshot sees.  The first gets the boundary.  The second also returns false
+ * if that state has since been replaced.
+ */
+extern bool mirror_state_knows_boundary(Oid target, Snapshot snapshot, Timestamp *boundary);
+extern bool mirror_state_knows_latest(Oid target, Snapshot snapshot);
+
+/*
  * Replaces the state that the snapshot sees, except for state->stale, with *state.  Stale rows
  * that the snapshot does not see remain, and so does the state of tiering.  A NULL state removes
  * all that the snapshot sees.  The caller must exclude other refreshes.

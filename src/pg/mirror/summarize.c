@@ -44,6 +44,7 @@ typedef struct Collector
 	const Mirror *mirror;
 	List	   *keys;			/* ColdKeys */
 	List	   *sorts;			/* a Tuplesortstate for each */
+	KeyRange   *ranges;			/* and its positions, if it has any */
 	List	   *columns;		/* the names that a query must return */
 	List	   *attnums;		/* their numbers in the source */
 	TupleTableSlot *row;		/* has the source's columns */
@@ -91,10 +92,12 @@ begin_collector(const Mirror *mirror, bool existing)
 
 	identity_restore(&caller);
 	key_summary_keep(mirror->target, keys);
+	self.ranges = palloc(list_length(keys) * sizeof *self.ranges);
 	foreach_ptr(ColdKey, key, keys)
 	{
 		if (key_summary_exists(mirror->target, key->signature) != existing)
 			continue;
+		self.ranges[list_length(self.keys)] = KEY_RANGE_EMPTY;
 		self.keys = lappend(self.keys, key);
 		self.sorts = lappend(self.sorts,
 							 tuplesort_begin_datum(INT8OID, Int8LessOperator, InvalidOid, false,
@@ -107,6 +110,20 @@ begin_collector(const Mirror *mirror, bool existing)
 											 ALLOCSET_DEFAULT_SIZES);
 	table_close(source, NoLock);
 	return self;
+}
+
+/* Adds the values of the key with this index. */
+static void
+collect_key(Collector *self, int index, const KeyValues *values)
+{
+	const ColdKey *key = list_nth(self->keys, index);
+	KeyRange   *range = &self->ranges[index];
+	KeyRange	own = cold_key_range(key, values->values, values->nulls);
+
+	tuplesort_putdatum(list_nth(self->sorts, index),
+					   Int64GetDatum(cold_key_fingerprint(key, values)), false);
+	range->low = Min(range->low, own.low);
+	range->high = Max(range->high, own.high);
 }
 
 /* RowCallback: adds the fingerprints of a row to the Collector arg. */
@@ -130,8 +147,7 @@ collect_row(TupleTableSlot *result, void *arg)
 		KeyValues	values;
 
 		if (cold_key_read(key, row, &values))
-			tuplesort_putdatum(list_nth(self->sorts, foreach_current_index(key)),
-							   Int64GetDatum(cold_key_fingerprint(key, &values)), false);
+			collect_key(self, foreach_current_index(key), &values);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(self->row_context);
@@ -167,9 +183,11 @@ end_collector(Collector *self)
 	foreach_ptr(Tuplesortstate, sort, self->sorts)
 	{
 		const ColdKey *key = list_nth(self->keys, foreach_current_index(sort));
+		const KeyRange *range = &self->ranges[foreach_current_index(sort)];
 
 		tuplesort_performsort(sort);
-		key_summary_add(self->mirror->target, key->signature, sort);
+		key_summary_add(self->mirror->target, key->signature, sort,
+						cold_key_has_positions(key) ? range : NULL);
 		tuplesort_end(sort);
 	}
 	ExecDropSingleTupleTableSlot(self->row);

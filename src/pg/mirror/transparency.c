@@ -12,7 +12,6 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "fmgr.h"
-#include "storage/proc.h"
 #include "storage/procarray.h"
 #include "storage/sinval.h"
 #include "tcop/tcopprot.h"
@@ -29,6 +28,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tiering_boundary);
@@ -240,63 +240,14 @@ transparency_check_snapshot(const QueryDesc *query)
 
 /* ---- the boundary ---- */
 
-/* Unless a subtransaction has aborted, snapshots that agree in these fields see the same rows. */
-typedef struct BoundaryKey
-{
-	Oid			target;
-	LocalTransactionId transaction;
-	CommandId	command;
-	TransactionId xmin;
-	TransactionId xmax;
-	uint32		running;
-	int32		running_subtransactions;
-} BoundaryKey;
-
-static BoundaryKey cached_key;
-static Boundary cached_boundary;
-static MirrorState cached_state;	/* without its list of stale rows */
-static bool cached_is_stale;
-
-/* Subtransaction callback: discards the cached boundary at a rollback. */
-static void
-forget_boundary(SubXactEvent event, SubTransactionId own, SubTransactionId parent, void *arg)
-{
-	if (event == SUBXACT_EVENT_ABORT_SUB)
-		cached_key.target = InvalidOid;
-}
-
 Boundary
 transparency_boundary(const Mirror *mirror, Snapshot snapshot)
 {
-	BoundaryKey key = {
-		.target = mirror->target,
-		.transaction = compat_local_xid(MyProc),
-		.command = snapshot->curcid,
-		.xmin = snapshot->xmin,
-		.xmax = snapshot->xmax,
-		.running = snapshot->xcnt,
-		.running_subtransactions = snapshot->subxcnt
-	};
+	MirrorState state = {.is_tiered = true};
 
-	if (memcmp(&key, &cached_key, sizeof key) != 0)
-	{
-		MirrorState state = mirror_state_read(mirror->target, snapshot);
-
-		cached_boundary = boundary_of(mirror, &state);
-		cached_state = state;
-		cached_state.stale = NIL;
-		cached_is_stale = state.stale != NIL;
-		cached_key = key;
-	}
-	cached_boundary.column = mirror->tiering_column;
-	return cached_boundary;
-}
-
-MirrorState
-transparency_state(const Mirror *mirror, Snapshot snapshot)
-{
-	(void) transparency_boundary(mirror, snapshot);
-	return cached_is_stale ? mirror_state_read(mirror->target, snapshot) : cached_state;
+	if (!mirror_state_knows_boundary(mirror->target, snapshot, &state.tiering.boundary))
+		state = mirror_state_read(mirror->target, snapshot);
+	return boundary_of(mirror, &state);
 }
 
 Oid
@@ -310,11 +261,16 @@ transparency_boundary_function(void)
 void
 transparency_check_drops(const Mirror *mirror, Snapshot snapshot)
 {
-	MirrorState latest = mirror_state_read(mirror->target, NULL);
-	MirrorState state = transparency_state(mirror, snapshot);
-	bool		had_other_mirror = latest.is_tiered && !state.is_tiered &&
-		list_member_oid(mirror_transparent_sources(snapshot), mirror->source);
+	MirrorState latest;
+	MirrorState state;
+	bool		had_other_mirror;
 
+	if (mirror_state_knows_latest(mirror->target, snapshot))
+		return;
+	latest = mirror_state_read(mirror->target, NULL);
+	state = mirror_state_read(mirror->target, snapshot);
+	had_other_mirror = latest.is_tiered && !state.is_tiered &&
+		list_member_oid(mirror_transparent_sources(snapshot), mirror->source);
 	if (had_other_mirror || state.tiering.drops != latest.tiering.drops)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
@@ -433,6 +389,5 @@ transparency_init(void)
 {
 	is_preloaded = debug_query_string == NULL;
 	loaded_by = GetCurrentStatementStartTimestamp();
-	CacheRegisterRelcacheCallback(forget_tables, 0);
-	RegisterSubXactCallback(forget_boundary, NULL);
+	relcache_listen(forget_tables);
 }

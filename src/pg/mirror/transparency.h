@@ -42,9 +42,6 @@ extern void transparency_check_snapshot(const QueryDesc *query);
 /* Returns the boundary of a locked mirror under a snapshot. */
 extern Boundary transparency_boundary(const Mirror *mirror, Snapshot snapshot);
 
-/* Like mirror_state_read(), but reuses what transparency_boundary() has read. */
-extern MirrorState transparency_state(const Mirror *mirror, Snapshot snapshot);
-
 /* Might the query whose call of an SQL function this is want a row below the boundary? */
 typedef bool (*OldRowTest) (FunctionCallInfo fcinfo, const Mirror *mirror);
 

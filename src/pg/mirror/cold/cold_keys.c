@@ -24,6 +24,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
+#include "port/pg_bswap.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/hsearch.h"
@@ -37,6 +38,7 @@
 #include "pg/mirror/cold/cold_keys.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/relcache_listener.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/user_code.h"
 
@@ -363,7 +365,7 @@ cold_keys_of(Oid source, Oid relid)
 		HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(CachedKeys)};
 
 		cache = hash_create("cold keys", 16, &control, HASH_ELEM | HASH_BLOBS);
-		CacheRegisterRelcacheCallback(invalidate_keys, 0);
+		relcache_listen(invalidate_keys);
 	}
 	entry = hash_search(cache, &relid, HASH_ENTER, &found);
 	if (!found)
@@ -474,4 +476,45 @@ cold_key_can_hash(const KeyPart *part, Oid operator, Oid type, Oid collation)
 	if (collation != part->collation && !compares_bytes(collation))
 		return false;
 	return op_in_opfamily(operator, part->hash_family) && OidIsValid(hash_function_for(part, type));
+}
+
+bool
+cold_key_has_positions(const ColdKey *key)
+{
+	const KeyPart *first = key->parts == NIL ? NULL : linitial(key->parts);
+	Oid			type = first == NULL ? InvalidOid : first->type;
+
+	return type == INT2OID || type == INT4OID || type == INT8OID || type == UUIDOID;
+}
+
+int64
+cold_key_position(Datum value, Oid type)
+{
+	uint64		prefix;
+
+	switch (type)
+	{
+		case INT2OID:
+			return DatumGetInt16(value);
+		case INT4OID:
+			return DatumGetInt32(value);
+		case INT8OID:
+			return DatumGetInt64(value);
+		case UUIDOID:
+			memcpy(&prefix, DatumGetPointer(value), sizeof prefix);
+			return (int64) (pg_ntoh64(prefix) >> 1);
+		default:
+			elog(ERROR, "values of type %u have no positions", type);
+	}
+}
+
+KeyRange
+cold_key_range(const ColdKey *key, const Datum *values, const bool *nulls)
+{
+	int64		position;
+
+	if (!cold_key_has_positions(key) || nulls[0])
+		return KEY_RANGE_ALL;
+	position = cold_key_position(values[0], ((const KeyPart *) linitial(key->parts))->type);
+	return (KeyRange) {position, position};
 }

@@ -50,6 +50,16 @@ typedef struct KeyValues
 	bool		nulls[INDEX_MAX_KEYS];
 } KeyValues;
 
+/* The positions from low to high, inclusive; see cold_key_position() */
+typedef struct KeyRange
+{
+	int64		low;
+	int64		high;
+} KeyRange;
+
+#define KEY_RANGE_ALL	((KeyRange) {PG_INT64_MIN, PG_INT64_MAX})
+#define KEY_RANGE_EMPTY ((KeyRange) {PG_INT64_MAX, PG_INT64_MIN})
+
 /*
  * Returns the ColdKeys of a locked table, which is a source or one of its partitions.  They are
  * valid until the transaction ends.
@@ -77,5 +87,17 @@ extern uint64 cold_key_fingerprint_as(const ColdKey *key, const KeyValues *value
 
 /* Do values of a type have the same hash as the values of a part that an operator finds equal? */
 extern bool cold_key_can_hash(const KeyPart *part, Oid operator, Oid type, Oid collation);
+
+/* Does the first part of a key have positions?  Integers and UUIDs do. */
+extern bool cold_key_has_positions(const ColdKey *key);
+
+/*
+ * Returns the position of an integer or a UUID, which is of a base type.  Equal values have the
+ * same position, and a greater value never has a lower one.
+ */
+extern int64 cold_key_position(Datum value, Oid type);
+
+/* Returns the range of only the position of a key's values, or all positions if they have none. */
+extern KeyRange cold_key_range(const ColdKey *key, const Datum *values, const bool *nulls);
 
 #endif							/* LAKE_COLD_KEYS_H */

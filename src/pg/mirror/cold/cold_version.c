@@ -22,6 +22,7 @@
 
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/cold/known_row.h"
 #include "pg/mirror/cold/mirror_records.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -66,6 +67,8 @@ find_record(Oid target, const char *location, Snapshot snapshot)
 		if (!nulls[VERSION_VIOLATION])
 			version.violation = TextDatumGetCString(values[VERSION_VIOLATION]);
 		version.tid = tuple->t_self;
+		known_row_put((KnownRowKey) {KNOWN_COLD_VERSION, target}, tuple, location,
+					  strlen(location) + 1);
 	}
 	systable_endscan(scan);
 	table_close(rel, NoLock);
@@ -76,14 +79,21 @@ find_record(Oid target, const char *location, Snapshot snapshot)
 static const char *
 current_location(Oid target, Snapshot snapshot)
 {
+	KnownRowKey key = {KNOWN_CATALOG_ENTRY, target};
+	const char *known = snapshot == NULL ? NULL : known_row_get(key, snapshot);
 	LakeServerOptions server;
 	LakeTableOptions table;
 	CatalogEntry entry;
+	HeapTuple	row;
 
+	if (known != NULL)
+		return pstrdup(known);
 	options_get_server(GetForeignServerIdByRelId(target), &server);
 	options_get_table(target, &table);
-	if (!hosted_catalog_find(&server, options_ident(&table), snapshot, &entry))
+	row = hosted_catalog_find(&server, options_ident(&table), snapshot, &entry);
+	if (row == NULL || entry.location == NULL)
 		return NULL;
+	known_row_put(key, row, entry.location, strlen(entry.location) + 1);
 	return entry.location;
 }
 
@@ -96,7 +106,13 @@ read_version(Oid target, Snapshot snapshot)
 bool
 cold_version_is_known(Oid target, Snapshot snapshot)
 {
-	return read_version(target, snapshot).generation != 0;
+	const char *location = current_location(target, snapshot);
+	const char *recorded = snapshot == NULL ? NULL :
+		known_row_get((KnownRowKey) {KNOWN_COLD_VERSION, target}, snapshot);
+
+	if (recorded != NULL && strings_equal(recorded, location))
+		return true;
+	return find_record(target, location, snapshot).generation != 0;
 }
 
 bool

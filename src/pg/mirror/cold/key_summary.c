@@ -8,6 +8,8 @@
  *
  * The last page ends at END_OF_RANGE.  It exists even if it is empty, so a key without pages has no
  * summary yet.
+ *
+ * The range of a key's positions is in a row before its pages, as two varints.
  */
 #include "postgres.h"
 
@@ -25,6 +27,7 @@
 #include "pg/mirror/cold/cold_keys.h"
 #include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/cold/key_summary.h"
+#include "pg/mirror/cold/known_row.h"
 #include "pg/util/compat_heap.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -42,12 +45,15 @@ enum
 /* This is above every fingerprint. */
 #define END_OF_RANGE ((uint64) 1 << FINGERPRINT_BITS)
 
+/* The column "last" of the row for the range.  This is below every fingerprint. */
+#define RANGE_ROW (-1)
+
 /* A page is split before it has more fingerprints.  That keeps it below the threshold of TOAST. */
 #define PAGE_CAPACITY 320
 
 typedef struct SummaryPage
 {
-	ItemPointerData tid;
+	HeapTuple	row;
 	uint64		last;
 	ByteCursor	fingerprints;	/* encoded */
 } SummaryPage;
@@ -68,37 +74,76 @@ init_target_key(ScanKey key, Oid target)
 	ScanKeyInit(key, PAGE_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
 }
 
-/* Copies the page that covers a fingerprint.  Returns false if the key has no summary. */
+/* Copies the first page whose column "last" is in a range.  Returns false if there is none. */
 static bool
-find_page(Oid target, int64 signature, uint64 fingerprint, Snapshot snapshot, SummaryPage *page)
+find_first(Oid target, int64 signature, KeyRange last, Snapshot snapshot, SummaryPage *page)
 {
 	Relation	rel = private_table_open("key_summaries", AccessShareLock);
-	ScanKeyData keys[3];
+	ScanKeyData keys[4];
 	SysScanDesc scan;
-	HeapTuple	tuple;
 
 	init_target_key(&keys[0], target);
 	ScanKeyInit(&keys[1], PAGE_SIGNATURE + 1, BTEqualStrategyNumber, F_INT8EQ,
 				Int64GetDatum(signature));
 	ScanKeyInit(&keys[2], PAGE_LAST + 1, BTGreaterEqualStrategyNumber, F_INT8GE,
-				Int64GetDatum(fingerprint));
+				Int64GetDatum(last.low));
+	ScanKeyInit(&keys[3], PAGE_LAST + 1, BTLessEqualStrategyNumber, F_INT8LE,
+				Int64GetDatum(last.high));
 	scan = begin_scan(rel, snapshot, keys, lengthof(keys));
-	tuple = systable_getnext(scan);
-	if (tuple != NULL)
+	page->row = heap_copytuple(systable_getnext(scan));
+	if (page->row != NULL)
 	{
 		Datum		values[PAGE_COLUMNS];
 		bool		nulls[PAGE_COLUMNS];
 		const bytea *data;
 
-		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		data = DatumGetByteaPCopy(values[PAGE_FINGERPRINTS]);
-		page->tid = tuple->t_self;
+		heap_deform_tuple(page->row, RelationGetDescr(rel), values, nulls);
+		data = DatumGetByteaPP(values[PAGE_FINGERPRINTS]);
 		page->last = DatumGetInt64(values[PAGE_LAST]);
-		cursor_init(&page->fingerprints, VARDATA(data), VARSIZE(data) - VARHDRSZ, "key summary");
+		cursor_init(&page->fingerprints, VARDATA_ANY(data), VARSIZE_ANY_EXHDR(data), "key summary");
 	}
 	systable_endscan(scan);
 	table_close(rel, NoLock);
-	return tuple != NULL;
+	return page->row != NULL;
+}
+
+/*
+ * Copies the page that covers a fingerprint.  Returns false if the key has no summary.
+ *
+ * An index scan tests all entries of its leaf that follow the first, until one is out of range.  So
+ * this first tries a range in which the page is likely to end.  Fingerprints are evenly spread, so
+ * earlier searches for the key tell how long that is: it grows after a miss, and shrinks slowly.
+ */
+static bool
+find_page(Oid target, int64 signature, uint64 fingerprint, Snapshot snapshot, SummaryPage *page)
+{
+	static uint64 reaches[64];
+	uint64	   *reach = &reaches[((uint64) signature + target) % lengthof(reaches)];
+	KeyRange	near = {fingerprint, fingerprint + *reach};
+	KeyRange	far = {near.high + 1, END_OF_RANGE};
+
+	if (find_first(target, signature, near, snapshot, page))
+	{
+		*reach -= *reach / 64;
+		return true;
+	}
+	if (!find_first(target, signature, far, snapshot, page))
+		return false;
+	*reach = 4 * (page->last - fingerprint);
+	return true;
+}
+
+/* Copies the row for a key's range, and decodes that.  Returns NULL if there is none. */
+static HeapTuple
+find_range(Oid target, int64 signature, Snapshot snapshot, KeyRange *range)
+{
+	SummaryPage page;
+
+	if (!find_first(target, signature, (KeyRange) {RANGE_ROW, RANGE_ROW}, snapshot, &page))
+		return NULL;
+	range->low = (int64) cursor_varint(&page.fingerprints);
+	range->high = (int64) cursor_varint(&page.fingerprints);
+	return page.row;
 }
 
 /* Returns the fingerprint that follows "previous" in a page, or END_OF_RANGE. */
@@ -127,6 +172,28 @@ key_summary_may_have(const KeySummary *summary, int64 signature, uint64 fingerpr
 	while (stored < fingerprint)
 		stored = next_stored(&page.fingerprints, stored);
 	return stored == fingerprint;
+}
+
+bool
+key_summary_may_overlap(const KeySummary *summary, int64 signature, KeyRange range)
+{
+	KnownRowKey key = {KNOWN_KEY_RANGE, summary->target, signature};
+	const KeyRange *cold;
+	KeyRange	stored;
+
+	if (!summary->is_trusted)
+		return true;
+	cold = known_row_get(key, summary->snapshot);
+	if (cold == NULL)
+	{
+		HeapTuple	row = find_range(summary->target, signature, summary->snapshot, &stored);
+
+		if (row == NULL)
+			return true;
+		known_row_put(key, row, &stored, sizeof stored);
+		cold = &stored;
+	}
+	return Max(range.low, cold->low) <= Min(range.high, cold->high);
 }
 
 bool
@@ -170,6 +237,45 @@ advance_input(SummaryMerge *merge)
 	} while (merge->next == current);
 }
 
+static void
+insert_row(const SummaryMerge *merge, int64 last, const LakeBuffer *encoded)
+{
+	Datum		values[PAGE_COLUMNS] = {
+		[PAGE_TARGET] = ObjectIdGetDatum(merge->target),
+		[PAGE_SIGNATURE] = Int64GetDatum(merge->signature),
+		[PAGE_LAST] = Int64GetDatum(last),
+		[PAGE_FINGERPRINTS] =
+		PointerGetDatum(cstring_to_text_with_len((const char *) encoded->data, encoded->len))
+	};
+	bool		nulls[PAGE_COLUMNS] = {0};
+
+	extension_table_insert(merge->rel,
+						   heap_form_tuple(RelationGetDescr(merge->rel), values, nulls), 0);
+}
+
+/* Stores the range of a new summary, or widens that of an existing one. */
+static void
+write_range(const SummaryMerge *merge, KeyRange range, bool is_new)
+{
+	LakeBuffer	encoded;
+
+	if (!is_new)
+	{
+		KeyRange	old;
+		HeapTuple	row = find_range(merge->target, merge->signature, NULL, &old);
+
+		if (row == NULL || (old.low <= range.low && range.high <= old.high))
+			return;
+		extension_table_delete(merge->rel, &row->t_self);
+		range.low = Min(range.low, old.low);
+		range.high = Max(range.high, old.high);
+	}
+	buffer_init(&encoded, lake_current_arena());
+	buffer_append_varint(&encoded, (uint64) range.low);
+	buffer_append_varint(&encoded, (uint64) range.high);
+	insert_row(merge, RANGE_ROW, &encoded);
+}
+
 /* Writes the first "count" fingerprints of the output as a page, and removes them. */
 static void
 write_page(SummaryMerge *merge, int count, uint64 last)
@@ -177,21 +283,12 @@ write_page(SummaryMerge *merge, int count, uint64 last)
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "key summary page",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	Datum		values[PAGE_COLUMNS] = {
-		[PAGE_TARGET] = ObjectIdGetDatum(merge->target),
-		[PAGE_SIGNATURE] = Int64GetDatum(merge->signature),
-		[PAGE_LAST] = Int64GetDatum(last)
-	};
-	bool		nulls[PAGE_COLUMNS] = {0};
 	LakeBuffer	encoded;
 
 	buffer_init(&encoded, lake_current_arena());
 	for (int i = 0; i < count; i++)
 		buffer_append_varint(&encoded, merge->output[i] - (i == 0 ? 0 : merge->output[i - 1]));
-	values[PAGE_FINGERPRINTS] =
-		PointerGetDatum(cstring_to_text_with_len((const char *) encoded.data, encoded.len));
-	extension_table_insert(merge->rel,
-						   heap_form_tuple(RelationGetDescr(merge->rel), values, nulls), 0);
+	insert_row(merge, last, &encoded);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	merge->count -= count;
@@ -227,7 +324,7 @@ merge_page(SummaryMerge *merge, const SummaryPage *page)
 }
 
 void
-key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints)
+key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints, const KeyRange *range)
 {
 	SummaryMerge merge = {
 		.rel = private_table_open("key_summaries", RowExclusiveLock),
@@ -240,15 +337,18 @@ key_summary_add(Oid target, int64 signature, Tuplesortstate *fingerprints)
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	SummaryPage page = {.last = END_OF_RANGE};
+	bool		is_new = !key_summary_exists(target, signature);
 
+	if (range != NULL)
+		write_range(&merge, *range, is_new);
 	advance_input(&merge);
-	if (!key_summary_exists(target, signature))
+	if (is_new)
 		merge_page(&merge, &page);
 	while (merge.next != END_OF_RANGE)
 	{
 		if (!find_page(target, signature, merge.next, NULL, &page))
 			elog(ERROR, "key summary has no last page");
-		extension_table_delete(merge.rel, &page.tid);
+		extension_table_delete(merge.rel, &page.row->t_self);
 		merge_page(&merge, &page);
 		MemoryContextReset(context);
 	}

@@ -68,6 +68,18 @@ selects_old_rows(const Expr *qual)
 	return is_funcclause(call) && call->funcid == transparency_boundary_function();
 }
 
+/* Only the planner can write an argument of type internal. */
+Expr *
+lake_key_boundary(const Expr *qual)
+{
+	FuncExpr   *call = is_opclause(qual) ? (FuncExpr *) get_rightop(qual) : NULL;
+
+	if (!is_funcclause(call) || list_length(call->args) < 3 ||
+		exprType(lthird(call->args)) != INTERNALOID)
+		return NULL;
+	return (Expr *) call;
+}
+
 bool
 lake_is_excluded(const Mirror *mirror, const Boundary *boundary, const List *quals,
 				 PushScope values)

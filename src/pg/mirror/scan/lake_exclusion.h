@@ -14,4 +14,10 @@
 extern bool lake_is_excluded(const Mirror *mirror, const Boundary *boundary, const List *quals,
 							 PushScope values);
 
+/*
+ * If a qual is "time < boundary", and that boundary is -infinity for keys that no old row has,
+ * returns its expression.  Otherwise returns NULL.
+ */
+extern Expr *lake_key_boundary(const Expr *qual);
+
 #endif							/* LAKE_LAKE_EXCLUSION_H */

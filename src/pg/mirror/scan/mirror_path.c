@@ -117,9 +117,38 @@ is_lookup_by_key(const RelOptInfo *rel, const Mirror *mirror)
 	return key != NIL;
 }
 
+/* Does a qual drop the rows that come after a cutoff in descending order?  See source_limit.c. */
+static bool
+wants_newest_rows(const PlannerInfo *root, const RelOptInfo *rel)
+{
+	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
+	{
+		const BooleanTest *test = (const BooleanTest *) info->clause;
+
+		if (IsA(test, BooleanTest) && is_opclause(test->arg) && IsA(get_leftop(test->arg), Param) &&
+			get_oprrest(((const OpExpr *) test->arg)->opno) == F_SCALARGTSEL)
+			return root->limit_tuples > 0;
+	}
+	return false;
+}
+
+/* Is this a search for the cold rows with some keys, and nothing else, as for a foreign key? */
+static bool
+is_plain_key_check(PlannerInfo *root, const RelOptInfo *rel)
+{
+	if (!omits_source(root, rel) || !bms_equal(rel->relids, root->all_baserels))
+		return false;
+	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
+	{
+		if (lake_key_boundary(info->clause) != NULL)
+			return true;
+	}
+	return false;
+}
+
 /*
- * Prepares the scan of a transparent table's old rows.  If the scan will return at most one row,
- * the lake table is not opened for estimates, which could not improve the plan, and only the
+ * Prepares the scan of a transparent table's old rows.  If estimates could not improve the plan, as
+ * when the scan returns at most one row, the lake table is not opened for them, and only the
  * executor needs to check the mirror.  Queued rows are not estimated, since the source's own scan
  * returns most of them.
  */
@@ -127,8 +156,8 @@ static void
 prepare_old_rows(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan, const Mirror *mirror)
 {
 	plan->need = NEED_POSSIBLE;
-	plan->is_unavailable = is_lookup_by_key(rel, mirror) ||
-		probably_excludes_old_rows(root, rel, mirror);
+	plan->is_unavailable = is_lookup_by_key(rel, mirror) || wants_newest_rows(root, rel) ||
+		is_plain_key_check(root, rel) || probably_excludes_old_rows(root, rel, mirror);
 	if (plan->is_unavailable)
 		rel->tuples = rel->pages = 0;
 	else

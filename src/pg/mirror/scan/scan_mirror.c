@@ -28,6 +28,7 @@
 #include "access/parallel.h"
 #include "access/table.h"
 #include "access/tableam.h"
+#include "executor/executor.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -430,8 +431,7 @@ divide_tiered_rows(LakeScan *scan)
 	ReplicaScan *self = scan->replica;
 	const Mirror *mirror = self->mirror;
 	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
-	MirrorState state = self->use == MIRROR_USE_OLD_ROWS ? transparency_state(mirror, snapshot) :
-		mirror_state_read(mirror->target, snapshot);
+	MirrorState state = mirror_state_read(mirror->target, snapshot);
 	bool		is_target = is_target_scan(scan);
 	const MirrorWriter *writer = mirror_writer_of(mirror->target);
 	bool		is_cold_only = (writer != NULL && writer->reads_cold_rows) ||
@@ -514,6 +514,26 @@ has_parameters(Node *qual)
 }
 
 /*
+ * Does a qual look for keys that no old row has?  lake_is_excluded() would find that too, but takes
+ * much longer, and this is the usual case.
+ */
+static bool
+has_only_hot_keys(const LakeScan *scan, const Expr *qual)
+{
+	ExprContext *econtext = scan->node->ss.ps.ps_ExprContext;
+	Expr	   *boundary = lake_key_boundary(qual);
+	ExprState  *state;
+	Datum		value;
+	bool		is_null;
+
+	if (boundary == NULL || scan->explain_only)
+		return false;
+	state = ExecInitExprWithParams(boundary, econtext->ecxt_param_list_info);
+	value = ExecEvalExprSwitchContext(state, econtext, &is_null);
+	return boundary_from_datum(&scan->replica->boundary, value) == DT_NOBEGIN;
+}
+
+/*
  * Do the scan's quals exclude all rows below the boundary?  Those with parameters count only once
  * the scan has begun to wait for them, and their result holds only until a rescan.
  */
@@ -522,7 +542,7 @@ excludes_old_rows(LakeScan *scan)
 {
 	const ReplicaScan *self = scan->replica;
 	List	   *quals = NIL;
-	bool		is_excluded;
+	bool		is_excluded = false;
 
 	/*
 	 * Only the lake table can tell whether a restore has left out the
@@ -539,7 +559,10 @@ excludes_old_rows(LakeScan *scan)
 
 	/* A stable function in the quals must run under the query's snapshot. */
 	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
-	is_excluded = lake_is_excluded(self->mirror, &self->boundary, quals, scan_push_scope(scan));
+	foreach_ptr(const Expr, qual, quals)
+		is_excluded |= has_only_hot_keys(scan, qual);
+	is_excluded = is_excluded ||
+		lake_is_excluded(self->mirror, &self->boundary, quals, scan_push_scope(scan));
 	PopActiveSnapshot();
 	return is_excluded;
 }

@@ -5,6 +5,9 @@
  * -infinity if the summary excludes them.  The source then supplies all of its rows and the mirror
  * none, so neither the lake table nor the queue is read.  Both halves of the query call the
  * function under the same snapshot, and so agree.
+ *
+ * Bounds on the first column of the primary key are used in the same way.  No other key would do,
+ * since a summary omits the rows that have a null in any part.
  */
 #include "postgres.h"
 
@@ -21,6 +24,8 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
 
 #include "pg/mirror/cold/cold_keys.h"
 #include "pg/mirror/cold/key_summary.h"
@@ -32,17 +37,34 @@
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_key_boundary);
+PG_FUNCTION_INFO_V1(lakefdw_range_boundary);
 
-/* The arguments of lake_private.key_boundary() */
+/*
+ * The arguments of lake_private.key_boundary() and range_boundary().  The first has a value for
+ * each part of the key.  The second has pairs of a boolean, true for a lower bound, and a bound.
+ */
 enum
 {
 	ARG_SOURCE,
 	ARG_TYPE,					/* a null of the result's type */
+	ARG_INTERNAL,				/* a null; keeps SQL from probing the summary */
 	ARG_SIGNATURE,
-	ARG_FIRST_VALUE				/* one for each part of the key */
+	ARG_FIRST_VALUE
 };
+
+/* Further bounds are ignored, since a function has at most FUNC_MAX_ARGS arguments. */
+#define MAX_BOUND_ARGUMENTS 16
+
+/* An entry of a query that names a transparent table, or one of its partitions */
+typedef struct NamedTable
+{
+	Oid			source;
+	Oid			relid;
+	Index		rtindex;
+} NamedTable;
 
 /* ---- planning ---- */
 
@@ -66,25 +88,39 @@ is_given(Node *value)
 }
 
 /*
- * Expression mutator: gives the Vars of the entry whose index arg points to the form that they have
- * in a KeyPart.  All others get varno 0, which no part has.
+ * Expression mutator: gives the Vars of the NamedTable arg the form that they have in a KeyPart.  A
+ * partition can have other column numbers than the source.  All other Vars get varno 0, which no
+ * part has.
  */
 static Node *
 canonical_vars(Node *node, void *arg)
 {
+	const NamedTable *table = arg;
 	const Var  *var = (const Var *) node;
+	AttrNumber	attnum;
 	bool		is_own;
 
 	if (node == NULL || !IsA(node, Var))
 		return expression_tree_mutator(node, canonical_vars, arg);
-	is_own = var->varlevelsup == 0 && var->varno == *(const Index *) arg;
-	return (Node *) makeVar(is_own ? 1 : 0, var->varattno, var->vartype, var->vartypmod,
-							var->varcollid, 0);
+	attnum = var->varattno;
+	is_own = var->varlevelsup == 0 && var->varno == table->rtindex;
+	if (is_own && attnum > 0 && table->relid != table->source)
+		attnum = get_attnum(table->source, get_attname(table->relid, attnum, false));
+	return (Node *) makeVar(is_own ? 1 : 0, attnum, var->vartype, var->vartypmod, var->varcollid,
+							0);
+}
+
+/* Is an expression of a query the value of a part of a key? */
+static bool
+is_part(Node *expression, const KeyPart *part, NamedTable *table)
+{
+	return equal(canonical_vars(strip_relabels(expression), table),
+				 strip_relabels((Node *) part->value));
 }
 
 /* Returns the value that a condition gives to a part of a key, or NULL. */
 static Node *
-given_value(const KeyPart *part, const Node *qual, Index rtindex)
+given_value(const KeyPart *part, const Node *qual, NamedTable *table)
 {
 	const OpExpr *test = (const OpExpr *) qual;
 
@@ -92,11 +128,9 @@ given_value(const KeyPart *part, const Node *qual, Index rtindex)
 		return NULL;
 	for (int side = 0; side < 2; side++)
 	{
-		Node	   *column = strip_relabels(list_nth(test->args, side));
 		Node	   *value = list_nth(test->args, 1 - side);
 
-		if (is_given(value) &&
-			equal(canonical_vars(column, &rtindex), strip_relabels((Node *) part->value)) &&
+		if (is_given(value) && is_part(list_nth(test->args, side), part, table) &&
 			cold_key_can_hash(part, test->opno, exprType(value), test->inputcollid))
 			return copyObjectImpl(value);
 	}
@@ -105,7 +139,7 @@ given_value(const KeyPart *part, const Node *qual, Index rtindex)
 
 /* Returns the values that some conditions give to all parts of a key, or NIL. */
 static List *
-given_values(const ColdKey *key, const List *quals, Index rtindex)
+given_values(const ColdKey *key, const List *quals, NamedTable *table)
 {
 	List	   *values = NIL;
 
@@ -116,7 +150,7 @@ given_values(const ColdKey *key, const List *quals, Index rtindex)
 		Node	   *value = NULL;
 
 		for (int i = 0; value == NULL && i < list_length(quals); i++)
-			value = given_value(part, list_nth(quals, i), rtindex);
+			value = given_value(part, list_nth(quals, i), table);
 		if (value == NULL)
 			return NIL;
 		values = lappend(values, value);
@@ -134,42 +168,130 @@ filters_of(const Query *query)
 	return query->commandType == CMD_MERGE ? NIL : query_conjuncts(query->jointree->quals);
 }
 
-static Oid
-key_boundary_function(void)
+/* Returns the primary key of a table if it has positions, or else NULL. */
+static const ColdKey *
+ordered_key(const NamedTable *table)
 {
-	static const Oid types[] = {REGCLASSOID, ANYELEMENTOID, ANYOID};
+	/* Queries must keep working until ALTER EXTENSION has added the summary. */
+	if (!extension_is_supported())
+		return NULL;
+	foreach_ptr(const ColdKey, key, cold_keys_of(table->source, table->relid))
+	{
+		if (OidIsValid(key->index) && cold_key_has_positions(key) &&
+			((Form_pg_index) GETSTRUCT(system_cached_row(INDEXRELID, key->index)))->indisprimary)
+			return key;
+	}
+	return NULL;
+}
+
+/*
+ * Returns the arguments for the bounds that "first part <operator> value" sets, or NIL if the
+ * operator does not belong to the type's default order.  is_mirrored swaps the two sides.
+ */
+static List *
+bound_arguments(const ColdKey *key, Oid operator, Node *value, bool is_mirrored)
+{
+	const KeyPart *first = linitial(key->parts);
+	Oid			family = lookup_type_cache(first->type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+	int			strategy = get_op_opfamily_strategy(operator, family);
+
+	if (strategy == InvalidStrategy)
+		return NIL;
+	if (strategy == BTEqualStrategyNumber)
+		return list_make4(makeBoolConst(true, false), copyObjectImpl(value),
+						  makeBoolConst(false, false), copyObjectImpl(value));
+	return list_make2(makeBoolConst((strategy > BTEqualStrategyNumber) != is_mirrored, false),
+					  copyObjectImpl(value));
+}
+
+/* Returns the arguments for all bounds that some conditions give to the first part of a key. */
+static List *
+given_bounds(const ColdKey *key, const List *quals, NamedTable *table)
+{
+	List	   *bounds = NIL;
+
+	foreach_ptr(const OpExpr, test, quals)
+	{
+		if (!is_opclause(test) || list_length(test->args) != 2)
+			continue;
+		for (int side = 0; side < 2 && list_length(bounds) < MAX_BOUND_ARGUMENTS; side++)
+		{
+			Node	   *value = list_nth(test->args, 1 - side);
+
+			if (is_given(value) && is_part(list_nth(test->args, side), linitial(key->parts), table))
+				bounds = list_concat(bounds, bound_arguments(key, test->opno, value, side == 1));
+		}
+	}
+	return bounds;
+}
+
+static Oid
+find_function(const char *name)
+{
+	static const Oid types[] = {REGCLASSOID, ANYELEMENTOID, INTERNALOID, ANYOID};
 
 	extension_check_version();
-	return time_travel_companion("key_boundary", types, lengthof(types));
+	return time_travel_companion(name, types, lengthof(types));
+}
+
+/* Turns a call of tiering_boundary() into one of a function that also takes a key and values. */
+static void
+add_key_arguments(FuncExpr *call, const char *function, const ColdKey *key, const List *values)
+{
+	call->funcid = find_function(function);
+	call->args = lappend(call->args, makeNullConst(INTERNALOID, -1, InvalidOid));
+	call->args = lappend(call->args, makeConst(INT8OID, -1, InvalidOid, sizeof(int64),
+											   Int64GetDatum(key->signature), false,
+											   FLOAT8PASSBYVAL));
+	call->args = list_concat(call->args, values);
 }
 
 /* Unique keys come first among the keys, and exclude more than foreign keys do. */
 Expr *
 key_boundary_expression(const Mirror *mirror, const Query *query, Index rtindex)
 {
+	NamedTable	table = {mirror->source, rt_fetch(rtindex, query->rtable)->relid, rtindex};
 	Oid			type = mirror_column_type(mirror->source, mirror->tiering_column);
 	List	   *quals = filters_of(query);
-	Oid			function = transparency_boundary_function();
 	List	   *arguments = list_make2(makeConst(REGCLASSOID, -1, InvalidOid, sizeof(Oid),
 												 ObjectIdGetDatum(mirror->source), false, true),
 									   makeNullConst(type, -1, InvalidOid));
+	FuncExpr   *call = makeFuncExpr(transparency_boundary_function(), type, arguments, InvalidOid,
+									InvalidOid, COERCE_EXPLICIT_CALL);
+	const ColdKey *primary;
+	List	   *values;
 
-	foreach_ptr(const ColdKey, key,
-				cold_keys_of(mirror->source, rt_fetch(rtindex, query->rtable)->relid))
+	foreach_ptr(const ColdKey, key, cold_keys_of(table.source, table.relid))
 	{
-		List	   *values = given_values(key, quals, rtindex);
-
+		values = given_values(key, quals, &table);
 		if (values == NIL)
 			continue;
-		function = key_boundary_function();
-		arguments = lappend(arguments, makeConst(INT8OID, -1, InvalidOid, sizeof(int64),
-												 Int64GetDatum(key->signature), false,
-												 FLOAT8PASSBYVAL));
-		arguments = list_concat(arguments, values);
-		break;
+		add_key_arguments(call, "key_boundary", key, values);
+		return (Expr *) call;
 	}
-	return (Expr *) makeFuncExpr(function, type, arguments, InvalidOid, InvalidOid,
-								 COERCE_EXPLICIT_CALL);
+	primary = ordered_key(&table);
+	values = primary == NULL ? NIL : given_bounds(primary, quals, &table);
+	if (values != NIL)
+		add_key_arguments(call, "range_boundary", primary, values);
+	return (Expr *) call;
+}
+
+void
+key_boundary_add_cutoff(FuncExpr *call, Oid relid, Expr *column, Oid order, Param *cutoff)
+{
+	Oid			source = DatumGetObjectId(list_nth_node(Const, call->args, ARG_SOURCE)->constvalue);
+	Node	   *var = strip_relabels((Node *) column);
+	NamedTable	table = {source, relid, IsA(var, Var) ? ((const Var *) var)->varno : 0};
+	const ColdKey *key = ordered_key(&table);
+	List	   *bound;
+
+	if (key == NULL || !is_part(var, linitial(key->parts), &table))
+		return;
+	bound = bound_arguments(key, order, (Node *) cutoff, false);
+	if (bound != NIL && call->funcid == transparency_boundary_function())
+		add_key_arguments(call, "range_boundary", key, bound);
+	else if (call->funcid == find_function("range_boundary"))
+		call->args = list_concat(call->args, bound);
 }
 
 /* ---- execution ---- */
@@ -260,6 +382,13 @@ was_recalled(const Mirror *mirror, const ColdKey *unique, const KeyValues *value
 	return is_found;
 }
 
+static int64
+argument_position(FunctionCallInfo fcinfo, int number)
+{
+	return cold_key_position(PG_GETARG_DATUM(number),
+							 getBaseType(get_fn_expr_argtype(fcinfo->flinfo, number)));
+}
+
 /* Might an old row have the key in the arguments? */
 static bool
 may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
@@ -281,6 +410,13 @@ may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
 		types[i] = get_fn_expr_argtype(fcinfo->flinfo, ARG_FIRST_VALUE + i);
 	}
 	summary = key_summary_open(mirror->target, GetActiveSnapshot());
+	if (cold_key_has_positions(key))
+	{
+		int64		position = argument_position(fcinfo, ARG_FIRST_VALUE);
+
+		if (!key_summary_may_overlap(&summary, key->signature, (KeyRange) {position, position}))
+			return false;
+	}
 	if (!key_summary_may_have(&summary, key->signature,
 							  cold_key_fingerprint_as(key, &values, types)))
 		return false;
@@ -297,4 +433,34 @@ Datum
 lakefdw_key_boundary(PG_FUNCTION_ARGS)
 {
 	return transparency_boundary_call(fcinfo, may_be_old);
+}
+
+/* Might an old row be within the bounds in the arguments?  A null is no bound. */
+static bool
+may_be_within(FunctionCallInfo fcinfo, const Mirror *mirror)
+{
+	KeySummary	summary = key_summary_open(mirror->target, GetActiveSnapshot());
+	int64		signature = PG_GETARG_INT64(ARG_SIGNATURE);
+	KeyRange	range = KEY_RANGE_ALL;
+
+	for (int i = ARG_FIRST_VALUE; i + 1 < PG_NARGS(); i += 2)
+	{
+		int64		position;
+
+		if (PG_ARGISNULL(i + 1))
+			continue;
+		position = argument_position(fcinfo, i + 1);
+		if (PG_GETARG_BOOL(i))
+			range.low = Max(range.low, position);
+		else
+			range.high = Min(range.high, position);
+	}
+	return key_summary_may_overlap(&summary, signature, range);
+}
+
+/* Returns the boundary for a query that has bounds on the primary key, under its snapshot. */
+Datum
+lakefdw_range_boundary(PG_FUNCTION_ARGS)
+{
+	return transparency_boundary_call(fcinfo, may_be_within);
 }

@@ -132,21 +132,26 @@ still_exists(const ColdKey *key, Oid source, Oid leaf)
 static void
 check_index(const Mirror *mirror, Oid leaf, const KeySummary *summary, const IndexKeys *index)
 {
+	const ColdKey *key = index->key;
 	List	   *doubtful = NIL;
 
 	foreach_ptr(NewKey, added, index->rows)
 	{
+		KeyRange	range = cold_key_range(key, added->row.values, added->row.nulls);
+
 		CHECK_FOR_INTERRUPTS();
-		if (key_summary_may_have(summary, index->key->signature, added->fingerprint))
+		if (cold_key_has_positions(key) && !key_summary_may_overlap(summary, key->signature, range))
+			continue;
+		if (key_summary_may_have(summary, key->signature, added->fingerprint))
 			doubtful = lappend(doubtful, &added->row);
 	}
 	if (doubtful == NIL || !mirror_has_cold_rows(mirror) ||
-		!still_exists(index->key, mirror->source, leaf))
+		!still_exists(key, mirror->source, leaf))
 		return;
 
 	/* The same statement may have deleted the cold row. */
 	CommandCounterIncrement();
-	while (!search_lake(mirror, leaf, index->key, doubtful))
+	while (!search_lake(mirror, leaf, key, doubtful))
 		CHECK_FOR_INTERRUPTS();
 }
 

@@ -7,8 +7,8 @@
  * rows together with the mirror's.
  *
  * The hot rows usually beat all old ones.  So the query also gets a condition that drops the rows
- * which sort after enough hot ones.  With it, the scan of the mirror skips its files, or for the
- * tiering column does not open the lake at all.
+ * which sort after enough hot ones.  With it, the scan of the mirror skips its files.  For the
+ * tiering column and the primary key, it does not open the lake at all.
  */
 #include "postgres.h"
 
@@ -18,6 +18,7 @@
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/appendinfo.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
@@ -28,13 +29,18 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "pg/mirror/transparent/key_boundary.h"
 #include "pg/mirror/transparent/query_traits.h"
 #include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/row_count.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/util/compat.h"
 #include "pg/util/internal_query.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
+
+/* The name of the cutoff's column, which identifies its plan.  It is longer than any identifier. */
+#define CUTOFF_NAME "lakefdw: the first sort key of the hot row that follows the last one wanted"
 
 /* ---- the cutoff ---- */
 
@@ -89,6 +95,7 @@ select_cutoff(const Query *query, const TargetEntry *key)
 
 	linitial_node(RangeTblEntry, hot->rtable)->enrname = pstrdup(INTERNAL_ENTRY_NAME);
 	column->resno = 1;
+	column->resname = pstrdup(CUTOFF_NAME);
 	column->resjunk = false;
 	hot->targetList = list_make1(column);
 	hot->sortClause = list_truncate(hot->sortClause, 1);
@@ -140,6 +147,83 @@ source_limit_add_cutoff(Query *query)
 	may_qualify->booltesttype = IS_NOT_TRUE;
 	may_qualify->location = -1;
 	AddQual(query, (Node *) may_qualify);
+}
+
+/* Is an operand the result of select_cutoff()?  That is the same throughout an execution. */
+static bool
+is_cutoff(const PlannerInfo *root, const Param *param)
+{
+	if (!IsA(param, Param) || param->paramkind != PARAM_EXEC)
+		return false;
+	foreach_node(SubPlan, subplan, root->init_plans)
+	{
+		const List *columns = planner_subplan_get_plan(root, subplan)->targetlist;
+
+		if (list_member_int(subplan->setParam, param->paramid) && columns != NIL)
+			return strings_equal(linitial_node(TargetEntry, columns)->resname, CUTOFF_NAME);
+	}
+	return false;
+}
+
+/* Returns the comparison that source_limit_add_cutoff() has added for a union, or NULL. */
+static const OpExpr *
+find_cutoff(const PlannerInfo *root, const RelOptInfo *both)
+{
+	foreach_node(RestrictInfo, info, both->baserestrictinfo)
+	{
+		const BooleanTest *test = (const BooleanTest *) info->clause;
+
+		if (IsA(test, BooleanTest) && is_opclause(test->arg) &&
+			is_cutoff(root, (const Param *) get_leftop(test->arg)))
+			return (const OpExpr *) test->arg;
+	}
+	return NULL;
+}
+
+/* Returns the call for the boundary in one half of a union, or NULL if it is in a subquery. */
+static FuncExpr *
+boundary_call(PlannerInfo *root, const AppendRelInfo *half)
+{
+	int			index = tier_union_condition(planner_rt_fetch(half->parent_relid, root));
+	Node	   *condition = list_nth(half->translated_vars, index);
+
+	if (IsA(condition, BooleanTest))
+		condition = (Node *) ((BooleanTest *) condition)->arg;
+	if (!is_opclause(condition) || !is_funcclause(get_rightop(condition)))
+		return NULL;
+	return (FuncExpr *) get_rightop(condition);
+}
+
+/* A subquery in each half's boundary would find the cutoff two more times, so this comes later. */
+void
+source_limit_share_cutoff(PlannerInfo *root, const RelOptInfo *rel)
+{
+	const AppendRelInfo *source = IS_OTHER_REL(rel) ? root->append_rel_array[rel->relid] : NULL;
+	const OpExpr *cutoff;
+	List	   *calls = NIL;
+	Expr	   *column;
+
+	if (source == NULL || root->init_plans == NIL || rel->baserestrictinfo != NIL ||
+		!tier_union_is_entry(planner_rt_fetch(source->parent_relid, root)))
+		return;
+	foreach_node(AppendRelInfo, half, root->append_rel_list)
+	{
+		if (half->parent_relid != source->parent_relid)
+			continue;
+
+		/* The source's half comes first, and neither has its conditions yet. */
+		if (calls == NIL && half != source)
+			return;
+		calls = lappend(calls, boundary_call(root, half));
+	}
+	cutoff = find_cutoff(root, find_base_rel(root, source->parent_relid));
+	if (cutoff == NULL || list_member_ptr(calls, NULL))
+		return;
+	column = (Expr *) adjust_appendrel_attrs(root, lsecond(cutoff->args), 1,
+											 &root->append_rel_array[rel->relid]);
+	foreach_node(FuncExpr, call, calls)
+		key_boundary_add_cutoff(call, planner_rt_fetch(rel->relid, root)->relid, column,
+								cutoff->opno, linitial(cutoff->args));
 }
 
 /* ---- the path ---- */

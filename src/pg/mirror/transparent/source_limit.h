@@ -18,4 +18,10 @@ extern void source_limit_add_cutoff(Query *query);
  */
 extern void source_limit_add_path(PlannerInfo *root, RelOptInfo *rel);
 
+/*
+ * If a relation that is being built is the source's half of such a query, passes the cutoff to the
+ * boundary of both halves; see key_boundary.c.
+ */
+extern void source_limit_share_cutoff(PlannerInfo *root, const RelOptInfo *rel);
+
 #endif							/* LAKE_SOURCE_LIMIT_H */
