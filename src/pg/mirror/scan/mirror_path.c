@@ -117,16 +117,31 @@ is_lookup_by_key(const RelOptInfo *rel, const Mirror *mirror)
 	return key != NIL;
 }
 
-/* Does a qual drop the rows that come after a cutoff in descending order?  See source_limit.c. */
+/* Does the summary of keys decide whether the scan needs the lake? */
 static bool
-wants_newest_rows(const PlannerInfo *root, const RelOptInfo *rel)
+has_key_boundary(const RelOptInfo *rel)
+{
+	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
+	{
+		if (lake_key_boundary(info->clause) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Does a query want only its newest rows, or a page of keys?  See the cutoff in source_limit.c. */
+static bool
+wants_first_rows(const PlannerInfo *root, const RelOptInfo *rel)
 {
 	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
 	{
 		const BooleanTest *test = (const BooleanTest *) info->clause;
 
-		if (IsA(test, BooleanTest) && is_opclause(test->arg) && IsA(get_leftop(test->arg), Param) &&
-			get_oprrest(((const OpExpr *) test->arg)->opno) == F_SCALARGTSEL)
+		if (!IsA(test, BooleanTest) || !is_opclause(test->arg) ||
+			!IsA(get_leftop(test->arg), Param))
+			continue;
+		if (get_oprrest(((const OpExpr *) test->arg)->opno) == F_SCALARGTSEL ||
+			has_key_boundary(rel))
 			return root->limit_tuples > 0;
 	}
 	return false;
@@ -136,14 +151,8 @@ wants_newest_rows(const PlannerInfo *root, const RelOptInfo *rel)
 static bool
 is_plain_key_check(PlannerInfo *root, const RelOptInfo *rel)
 {
-	if (!omits_source(root, rel) || !bms_equal(rel->relids, root->all_baserels))
-		return false;
-	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
-	{
-		if (lake_key_boundary(info->clause) != NULL)
-			return true;
-	}
-	return false;
+	return omits_source(root, rel) && bms_equal(rel->relids, root->all_baserels) &&
+		has_key_boundary(rel);
 }
 
 /*
@@ -156,7 +165,7 @@ static void
 prepare_old_rows(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan, const Mirror *mirror)
 {
 	plan->need = NEED_POSSIBLE;
-	plan->is_unavailable = is_lookup_by_key(rel, mirror) || wants_newest_rows(root, rel) ||
+	plan->is_unavailable = is_lookup_by_key(rel, mirror) || wants_first_rows(root, rel) ||
 		is_plain_key_check(root, rel) || probably_excludes_old_rows(root, rel, mirror);
 	if (plan->is_unavailable)
 		rel->tuples = rel->pages = 0;
