@@ -41,7 +41,10 @@ def load(server, schema, cold):
 
 
 def timer(session, schema, statement, arguments):
-    """Returns a function for the CPU time of a prepared statement with all arguments, which it undoes."""
+    """Returns a function for the CPU time of a prepared statement with all arguments, which it undoes.
+
+    That includes removing the dead rows, which autovacuum would do too late for the next statement.
+    """
     def run():
         session.run(f"SET search_path = {schema}; DEALLOCATE ALL; PREPARE measured AS {statement}")
         session.run("BEGIN")
@@ -51,7 +54,8 @@ def timer(session, schema, statement, arguments):
         took = session.cpu() - before
         session.run("ROLLBACK")
         if not statement.startswith("SELECT"):
-            session.run("VACUUM events, users, notes, parents")
+            queues, = session.run("SELECT string_agg(queue::regclass::text, ', ') FROM lake_private.mirrors")[1][0]
+            session.run(f"VACUUM events, users, notes, parents, {queues}")
         return took
     return run
 
@@ -70,6 +74,7 @@ def measure_hot_rows(session, cold):
     total = cold + HOT
     hot = range(cold + 1000, total, (HOT - 1000) // CALLS)
     new_uuids = [str(uuid.uuid5(uuid.NAMESPACE_OID, str(n))) for n in range(CALLS)]
+    delete_parents = "DELETE FROM parents WHERE id = $1", range(cold // 100 + 10, cold // 100 + 60), "<= 1.6x"
     before = requests(session)
     for row in (
             ("INSERT, ascending key", "INSERT INTO events VALUES ($1, now(), 1, 0)",
@@ -79,17 +84,25 @@ def measure_hot_rows(session, cold):
             ("SELECT by key", "SELECT * FROM events WHERE id = $1", hot, "<= 1.6x"),
             ("UPDATE by key", "UPDATE events SET amount = 0 WHERE id = $1", hot, "<= 1.6x"),
             ("INSERT of a child", "INSERT INTO notes VALUES ($1)", hot, "<= 1.6x"),
-            ("DELETE of a parent", "DELETE FROM parents WHERE id = $1",
-             range(cold // 100 + 10, cold // 100 + 30), "<= 1.6x")):
+            ("DELETE, children referenced", *delete_parents),
+            ("newest 20 by time", "SELECT * FROM events WHERE amount >= $1 ORDER BY at DESC LIMIT 20",
+             [0] * CALLS, "<= 3x"),
+            ("newest 20 by key", "SELECT * FROM events WHERE amount >= $1 ORDER BY id DESC LIMIT 20",
+             [0] * CALLS, "<= 3x"),
+            ("keyset page", "SELECT * FROM events WHERE id > $1 ORDER BY id LIMIT 20", hot, "<= 3x")):
         compare(session, cold, *row)
+
+    # With that foreign key, the server runs a locking query on the table for each deleted child.
+    for kind in TWINS:
+        session.run(f"ALTER TABLE {kind}_{cold}.notes DROP CONSTRAINT notes_event_fkey")
+    compare(session, cold, "DELETE of a parent", *delete_parents)
     print(f"requests to the lake for those: {requests(session) - before}")
+    for kind in TWINS:
+        session.run(f"ALTER TABLE {kind}_{cold}.notes ADD FOREIGN KEY (event) REFERENCES {kind}_{cold}.events")
 
 
 def measure_cold_rows(session, cold):
     schema = f"tiered_{cold}"
-    for order in "at", "id":
-        compare(session, cold, f"newest 20 by {order}",
-                f"SELECT * FROM events WHERE amount >= $1 ORDER BY {order} DESC LIMIT 20", [0] * 200, "<= 3x")
     some = range(1, cold, cold // 100)
     update, read = medians(timer(session, schema, "UPDATE events SET amount = 0 WHERE id = $1", some),
                            timer(session, schema, "SELECT * FROM events WHERE id = $1", some))
@@ -114,4 +127,9 @@ def measure(server):
             session.run(f"SET {setting}")
         measure_hot_rows(session, cold)
         measure_cold_rows(session, cold)
+        print("with all hot rows queued")
+        for kind in TWINS:
+            server.run(f"UPDATE {kind}_{cold}.events SET amount = amount + 1 WHERE id > {cold}")
+            server.run(f"VACUUM (FULL, ANALYZE) {kind}_{cold}.events")
+        measure_hot_rows(session, cold)
         server.run(f"DROP SCHEMA tiered_{cold}, twin_{cold} CASCADE")
