@@ -97,11 +97,11 @@ is(sql("SELECT FROM lake.recover_table('busy'); SELECT max(id) FROM busy"), 13, 
 foreach my $state ('at once', 'after a refresh')
 {
 	is(ids('plain_lake'), '1 2', "a mirror has the rows of its source $state");
-	is(ids('keyed') . '|' . ids('keyed_lake'), '2 3 4 5|2 3 4 5', '... and a tiered one the surviving cold rows');
-	is(ids('log_lake'), '2 3 4', '... also without a key');
+	is(ids('keyed') . '|' . ids('keyed_lake'), '1 2 3 4 5|1 2 3 4 5', '... and so has a transparent one');
+	is(ids('log_lake'), '2 3 4', '... and any other tiered one the surviving cold rows');
 	sql("CALL lake.refresh_mirrors('$_')") foreach qw(plain keyed log);
 }
-is(ids("lake.at(NULL::keyed_lake, ref => 'main')"), '2 3 4 5', 'the lake has those rows too');
+is(ids("lake.at(NULL::keyed_lake, ref => 'main')"), '1 2 3 4 5', 'the lake has those rows too');
 like(messages("SELECT lake.recover_table('late_lake')"), qr/detached.*evicted after the backup/s,
 	'a row that might be there twice detaches the mirror');
 is(ids('late') . '|' . ids('late_lake'), '3 4 5|1 2 3 4 5', '... which loses no row');

@@ -50,6 +50,7 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_attach_mirror);
 
@@ -220,16 +221,24 @@ attach_release_source(Mirror *mirror, const char *reason)
 	mirror_detach(mirror, reason);
 }
 
-/* Tags the current version of the Mirror arg. */
+/* Tags the current version of the Mirror arg, or raises 58P01 if it lacks a file. */
 static void
 retain_current_version(void *arg)
 {
 	Oid			target = ((const Mirror *) arg)->target;
-	const LakeSnapshot *version = history_open(target, InvalidOid)->snapshot;
+	const LakeRelation *relation = history_open(target, InvalidOid);
+	const LakeSnapshot *version = relation->snapshot;
 
-	if (version != NULL)
-		cold_rows_retain_version(target, version,
-								 psprintf("restore_" INT64_FORMAT, (int64) version->id));
+	if (version == NULL)
+		return;
+
+	/*
+	 * A commit on top of a version that is gone would hide the later ones
+	 * from lake.recover_table().
+	 */
+	table_check_snapshot(lake_current_arena(), relation->store, relation->table, version, NULL);
+	cold_rows_retain_version(target, version,
+							 psprintf("restore_" INT64_FORMAT, (int64) version->id));
 }
 
 void
