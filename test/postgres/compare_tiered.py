@@ -54,8 +54,9 @@ def run(statements, substitutes, environment, step):
 
 def spare_relatives(statements, hosts):
     names = {name for _, text in statements for pair in RELATIVES.findall(text) for name in pair if name}
+    array = checks.literal("{" + ",".join(names) + "}")
     for host in hosts:
-        lake_setup.run(f"TRUNCATE tiering.spared; INSERT INTO tiering.spared SELECT unnest('{{{','.join(names)}}}'::name[])",
+        lake_setup.run(f"TRUNCATE tiering.spared; INSERT INTO tiering.spared SELECT unnest({array}::name[])",
                        "-h", host, "-d", DATABASE)
 
 

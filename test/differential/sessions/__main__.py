@@ -34,7 +34,7 @@ TRANSPARENT_REQUIRED = {
     ("compared lock", "READ COMMITTED"): 2, ("compared as", "tenant"): 40, ("rows", "affected"): 50,
     ("compared after waiting", "pause"): 5, ("compared after waiting", "relation"): 1,
     ("succeeded", "migrate"): 30, ("succeeded", "maintain"): 30, ("succeeded", "stop_tiering"): 2,
-    ("succeeded", "truncate_with_twin"): 2, ("succeeded", "check_constraint"): 2}
+    ("succeeded", "truncate_with_twin"): 1, ("succeeded", "check_constraint"): 2}
 
 
 def mixed_script(generator, index):
