@@ -161,6 +161,23 @@ like(messages('SET restrict_nonsystem_relation_kind = "foreign-table"; COPY t_20
 $leader->quit;
 $migration->quit;
 
+# ---- a cold row without a partition ----
+
+# No gap partition can replace a list partition, which can be dropped only without transparency.
+create_and_dump();
+sql(<<~"SQL");
+	CREATE TABLE u (id int, at date, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+	CREATE TABLE u_2000 PARTITION OF u FOR VALUES FROM ('2000-01-01') TO ('2001-01-01') PARTITION BY LIST (id);
+	CREATE TABLE u_1 PARTITION OF u_2000 FOR VALUES IN (1);
+	INSERT INTO u VALUES (1, '2000-01-01');
+	SELECT lake.mirror('u', 'lake'), lake.set_tiering('u', 'at', transparent => false);
+	DROP TABLE u_1;
+	SELECT lake.set_tiering('u', transparent => true);
+	SQL
+like(client('pg_dump', '-f', "$dir/failed"), qr/cold rows have no partition/, 'a dump does not omit a row without a leaf');
+sql('CREATE TABLE u_rest PARTITION OF u_2000 DEFAULT');
+is(client('pg_dump', '-f', "$dir/whole"), '', '... and succeeds with a default partition');
+
 # ---- a lake that is unreachable during the dump ----
 
 create_and_dump();

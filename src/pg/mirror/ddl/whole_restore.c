@@ -16,10 +16,12 @@
 #include "catalog/pg_inherits.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/ddl/whole_restore.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/transparency.h"
@@ -33,16 +35,34 @@ typedef struct RowCount
 {
 	const Mirror *mirror;
 	int64		rows;
+	int64		rows_in_leaves; /* which pg_dump reads one by one */
 } RowCount;
 
-/* lake_try callback: counts the hot and the cold rows for the RowCount arg. */
+/* Counts the hot and the cold rows of the source, or of one of its partitions. */
+static int64
+count_table(const Mirror *mirror, Oid relid)
+{
+	Mirror		part = *mirror;
+
+	part.source = relid;
+	return internal_run(tier_select_from_source(&part, NIL, NULL), NULL, NULL);
+}
+
+/* lake_try callback: fills in the RowCount arg. */
 static void
 count_all_rows(void *arg)
 {
 	RowCount   *count = arg;
-	SavedIdentity caller = mirror_writer_become(count->mirror);
+	const Mirror *mirror = count->mirror;
+	SavedIdentity caller = mirror_writer_become(mirror);
 
-	count->rows = internal_run(tier_select_from_source(count->mirror, NIL, NULL), NULL, NULL);
+	count->rows = count_table(mirror, mirror->source);
+	foreach_oid(relid, mirror_source_tables(mirror->source, AccessShareLock))
+	{
+		if (get_rel_relkind(relid) == RELKIND_RELATION)
+			count->rows_in_leaves += relid == mirror->source ? count->rows :
+				count_table(mirror, relid);
+	}
 	identity_restore(&caller);
 }
 
@@ -57,6 +77,14 @@ whole_restore_count(const Mirror *mirror, int64 *rows)
 	if (!mirror_is_transparent(mirror) || !transparency_is_preloaded() ||
 		lake_try(count_all_rows, &count) != NULL)
 		return false;
+
+	/* Earlier versions dropped partitions that no gap partition can replace. */
+	if (count.rows_in_leaves < count.rows)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot dump table \"%s\" because some of its cold rows have no partition",
+					   get_rel_name(mirror->source)),
+				errhint("Create partitions that accept them, such as a default one."));
 	*rows = count.rows;
 	return true;
 }

@@ -9,7 +9,7 @@
 /*
  * Sets *rows to the number of rows that a dump has for a source under the active snapshot.  Returns
  * false unless it is known to have all, as for a transparent table whose lake can be read.  The
- * caller must have checked that the user may read all rows.
+ * caller must have checked that the user may read all rows.  Raises 55000 if a row has no leaf.
  */
 extern bool whole_restore_count(const Mirror *mirror, int64 *rows);
 

@@ -35,7 +35,7 @@ update_table(Mirror *mirror)
 				errmsg("could not create a partition for the cold rows of table \"%s\"",
 					   get_rel_name(mirror->source)),
 				errdetail_internal("%s", error_text(error)),
-				errhint("Until it has partitions for all rows, its dumps need the warehouse, and those rows cannot be changed."));
+				errhint("Create partitions for those rows.  Until then, they cannot be changed, and pg_dump fails."));
 }
 
 /* The update script calls this.  The new objects belong to the users, and not to the extension. */
