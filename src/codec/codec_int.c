@@ -1,9 +1,7 @@
 /*
  * Output buffer management and error reporting for the library wrappers.
  */
-#include "base/long_copy.h"
 #include "codec/codec_int.h"
-#include "runtime/interrupts.h"
 
 void
 codec_throw_limit(size_t limit)
@@ -36,47 +34,4 @@ codec_reserve_output(LakeBuffer *dst, size_t start, size_t limit)
 		available = dst->capacity - dst->len;
 	}
 	return available < most ? available : most;
-}
-
-bool
-codec_block_integer(BlockDecoder *block, size_t size, size_t *value)
-{
-	lake_poll_interrupts();
-	if (size > (size_t) (block->src_end - block->src))
-		return false;
-	*value = 0;
-	for (size_t i = 0; i < size; i++)
-		*value |= (size_t) *block->src++ << (8 * i);
-	return true;
-}
-
-bool
-codec_block_literal(BlockDecoder *block, size_t len)
-{
-	if (len > (size_t) (block->src_end - block->src) || len > block->dst_size - block->produced)
-		return false;
-	lake_check_long_value(len);
-	long_copy(block->dst + block->produced, block->src, len);
-	block->src += len;
-	block->produced += len;
-	return true;
-}
-
-bool
-codec_block_match(BlockDecoder *block, size_t distance, size_t len)
-{
-	if (distance == 0 || distance > block->produced || len > block->dst_size - block->produced)
-		return false;
-	lake_check_long_value(len);
-
-	/* Each copy doubles the repeated bytes that the next one can take. */
-	for (const uint8_t *from = block->dst + block->produced - distance; len > 0; distance *= 2)
-	{
-		size_t		step = len < distance ? len : distance;
-
-		long_copy(block->dst + block->produced, from, step);
-		block->produced += step;
-		len -= step;
-	}
-	return true;
 }

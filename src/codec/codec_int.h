@@ -67,7 +67,7 @@ typedef struct CodecLevels
 /* Maximum bytes of streaming output between two interrupt checks. */
 #define CODEC_CHUNK_MAX	((size_t) 2 << 20)
 
-/* Largest input or output for a call that cannot be interrupted. */
+/* Beyond this input or output, a library that can stream does so, in order to be interrupted. */
 #define CODEC_SINGLE_CALL_MAX ((size_t) 16 << 20)
 
 static inline size_t
@@ -75,32 +75,6 @@ codec_chunk(size_t left)
 {
 	return left < CODEC_CHUNK_MAX ? left : CODEC_CHUNK_MAX;
 }
-
-/*
- * The state of our own decoders, which unlike the libraries check for
- * interrupts.  They take all Snappy blocks, and the LZ4 blocks beyond
- * CODEC_SINGLE_CALL_MAX.  Both formats are a sequence of the two operations below.
- */
-typedef struct BlockDecoder
-{
-	const uint8_t *src;			/* the next input byte */
-	const uint8_t *src_end;
-	uint8_t    *dst;
-	size_t		dst_size;
-	size_t		produced;		/* bytes of dst that have been written */
-} BlockDecoder;
-
-/* Reads a little-endian integer of size bytes.  Returns false if the input ends. */
-extern bool codec_block_integer(BlockDecoder *block, size_t size, size_t *value);
-
-/* Copies len bytes of input.  Returns false if the input or output is too short. */
-extern bool codec_block_literal(BlockDecoder *block, size_t len);
-
-/*
- * Appends len bytes that start distance bytes back in the output, and can
- * overlap their copy.  Returns false if either range is outside the output.
- */
-extern bool codec_block_match(BlockDecoder *block, size_t distance, size_t len);
 
 /* Throws LIMIT to report that decompressed data exceeds limit bytes. */
 [[noreturn]] extern void codec_throw_limit(size_t limit);

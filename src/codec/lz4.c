@@ -14,45 +14,6 @@
 #include "codec/codec_int.h"
 #include "codec/lz4.h"
 
-#define MIN_MATCH	4
-
-/* Adds the extra bytes to a length that fills its four bits of the token. */
-static bool
-extend_length(BlockDecoder *block, size_t *len)
-{
-	if (*len != 15)
-		return true;
-	for (size_t extra = 255; extra == 255; *len += extra)
-	{
-		if (!codec_block_integer(block, 1, &extra))
-			return false;
-	}
-	return true;
-}
-
-/* Decodes the sequences of lz4_Block_format.md.  The last one has no match. */
-static bool
-decode_large_block(BlockDecoder *block)
-{
-	size_t		token;
-
-	while (codec_block_integer(block, 1, &token))
-	{
-		size_t		literal_len = token >> 4;
-		size_t		match_len = token & 15;
-		size_t		distance;
-
-		if (!extend_length(block, &literal_len) || !codec_block_literal(block, literal_len))
-			return false;
-		if (block->src == block->src_end)
-			return true;
-		if (!codec_block_integer(block, 2, &distance) || !extend_length(block, &match_len) ||
-			!codec_block_match(block, distance, match_len + MIN_MATCH))
-			return false;
-	}
-	return false;
-}
-
 /*
  * Decompresses a raw block.  Returns the output size, or a negative value if the
  * block is corrupt or does not fit in dst_size bytes.
@@ -61,13 +22,10 @@ static int
 decompress_block(const uint8_t *src, size_t src_size,
 				 uint8_t *dst, size_t dst_size)
 {
-	BlockDecoder block = {src, src + src_size, dst, dst_size > INT_MAX ? INT_MAX : dst_size, 0};
-
 	if (src_size > INT_MAX)
 		return -1;
-	if (dst_size > CODEC_SINGLE_CALL_MAX)
-		return decode_large_block(&block) ? (int) block.produced : -1;
-	return LZ4_decompress_safe((const char *) src, (char *) dst, (int) src_size, (int) dst_size);
+	return LZ4_decompress_safe((const char *) src, (char *) dst, (int) src_size,
+							   dst_size > INT_MAX ? INT_MAX : (int) dst_size);
 }
 
 bool

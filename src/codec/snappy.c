@@ -8,7 +8,6 @@
 #include "base/bits.h"
 #include "codec/codec_int.h"
 #include "codec/snappy.h"
-#include "codec/snappy_decoder.h"
 
 /*
  * Upper bound on the compression ratio: at best, a 3-byte copy element yields
@@ -23,22 +22,11 @@ codec_snappy_decompress(CodecContext *context,
 						const uint8_t *src, size_t src_size,
 						uint8_t *dst, size_t dst_size)
 {
-	BlockDecoder block = {src, src + src_size, dst, dst_size, 0};
-	size_t		size = 0;
+	size_t		size = dst_size;
 
 	(void) context;
-	/* Check the block's declared size before writing anything to dst. */
-	if (snappy_uncompressed_length((const char *) src, src_size,
-								   &size) != SNAPPY_OK || size != dst_size)
-		return false;
-
-	/*
-	 * The elements follow that size, whose varint is now known to be
-	 * complete.
-	 */
-	while (*block.src++ >= 0x80)
-		continue;
-	return snappy_decode_elements(&block);
+	return snappy_uncompress((const char *) src, src_size, (char *) dst, &size) == SNAPPY_OK &&
+		size == dst_size;
 }
 
 bool

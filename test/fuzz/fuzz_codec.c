@@ -4,11 +4,9 @@
  * Data that decompresses without a known size must produce the same output
  * when that size is supplied.  So must a gzip file that is read in segments.
  * The streaming decoder must not depend on how its input is divided.
- * Our Snappy decoder must agree with libsnappy.
  *
  * Input: the codec (1 byte), an output size (2 bytes), then compressed data.
  */
-#include <snappy-c.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +16,6 @@
 #include "codec/codec.h"
 #include "codec/codec_stream.h"
 #include "codec/gzip_segments.h"
-#include "codec/snappy.h"
 
 #define APPEND_LIMIT	((size_t) 1 << 20)
 
@@ -121,51 +118,6 @@ check_stream(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t piece)
 		abort();
 }
 
-/*
- * Returns whether our decoder accepts a block, in which case libsnappy must agree.  The converse
- * does not hold: libsnappy takes a literal of 2 ^ 32 bytes for an empty one.  The buffers have
- * exactly the declared size, so that sanitizers catch overruns.
- */
-static bool
-check_snappy(LakeBytes src)
-{
-	size_t		size;
-	uint8_t    *ours;
-	char	   *theirs;
-	bool		is_valid;
-
-	if (snappy_uncompressed_length((const char *) src.data, src.len, &size) != SNAPPY_OK ||
-		size == 0 || size > APPEND_LIMIT)
-		return false;
-	ours = malloc(size);
-	theirs = malloc(size);
-	is_valid = codec_snappy_decompress(NULL, src.data, src.len, ours, size);
-	if (is_valid &&
-		(snappy_uncompress((const char *) src.data, src.len, theirs, &size) != SNAPPY_OK ||
-		 memcmp(ours, theirs, size) != 0))
-		abort();
-	free(ours);
-	free(theirs);
-	return is_valid;
-}
-
-/* Random input is rarely a valid block, so this checks the block that libsnappy makes of it. */
-static void
-check_snappy_of(LakeBytes text)
-{
-	size_t		size = snappy_max_compressed_length(text.len);
-	char	   *block;
-
-	if (text.len == 0 || text.len > APPEND_LIMIT)
-		return;
-	block = malloc(size);
-	snappy_compress((const char *) text.data, text.len, block, &size);
-	block = realloc(block, size);
-	if (!check_snappy((LakeBytes) {(const uint8_t *) block, size}))
-		abort();
-	free(block);
-}
-
 static void
 check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 {
@@ -176,11 +128,6 @@ check(LakeArena *arena, LakeCodec codec, LakeBytes src, size_t dst_size)
 	decompress(context, codec, src, dst_size);
 	if (codec == CODEC_GZIP || codec == CODEC_ZSTD)
 		check_stream(arena, codec, src, dst_size % 64 + 1);
-	if (codec == CODEC_SNAPPY)
-	{
-		(void) check_snappy(src);
-		check_snappy_of(src);
-	}
 	if (codec == CODEC_GZIP)
 		check_segments(arena, src);
 	if (codec == CODEC_LZ4_RAW || codec == CODEC_LZ4_HADOOP ||

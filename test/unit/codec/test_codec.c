@@ -7,7 +7,6 @@
  */
 #include "base/bytes.h"
 #include "codec/codec.h"
-#include "codec/snappy.h"
 
 #include <libdeflate.h>
 #include <lz4.h>
@@ -785,13 +784,6 @@ large_pages_can_be_canceled(LakeArena *arena)
 	check_large_page(arena, CODEC_GZIP, text, out);
 	check_large_page(arena, CODEC_BROTLI, text, out);
 	check_large_page(arena, CODEC_NONE, text, out);
-
-	/* Add long literals, and long matches that overlap their copy. */
-	for (uint32_t i = 0, state = 1; i < 200000; i++)
-		((uint8_t *) text.data)[i + 100] = i < 100000 ?
-			(uint8_t) ((state = state * 1664525 + 1013904223) >> 24) : (uint8_t) (i % 3);
-	check_large_page(arena, CODEC_SNAPPY, text, out);
-	check_large_page(arena, CODEC_LZ4_RAW, text, out);
 }
 
 /* The blocks are invalid within their first bytes. */
@@ -831,82 +823,7 @@ large_blocks_stay_within_bounds(LakeArena *arena)
 	}
 }
 
-/* Appends a Snappy literal of 1 to 256 bytes, which differ from each other. */
-static uint8_t *
-append_literal(uint8_t *out, size_t len)
-{
-	if (len > 60)
-		*out++ = 60 << 2;
-	*out++ = (uint8_t) (len > 60 ? len - 1 : (len - 1) << 2);
-	for (size_t i = 0; i < len; i++)
-		*out++ = (uint8_t) (len * 7 + i);
-	return out;
-}
-
-/* Returns the number of bytes that an element with this tag yields, unless it is a long literal. */
-static size_t
-element_length(int tag)
-{
-	return (size_t) ((tag & 3) == 1 ? (tag >> 2 & 7) + 4 : (tag >> 2) + 1);
-}
-
-/*
- * Decodes a block with a literal of 100 bytes, the given element, and a literal of "tail" bytes.
- * Returns whether the outcome is that of libsnappy.  The buffers end where the data does.
- */
-static bool
-agrees_with_libsnappy(int tag, uint8_t distance, size_t tail)
-{
-	static const size_t distance_bytes[] = {0, 1, 2, 4};
-	size_t		size = 100 + element_length(tag) + tail;
-	uint8_t		block[500] = {(uint8_t) (size | 0x80), (uint8_t) (size >> 7)};
-	uint8_t    *end = append_literal(block + 2, 100);
-	uint8_t    *ours = malloc(size);
-	char		theirs[500];
-	uint8_t    *src;
-	size_t		src_size;
-	bool		is_valid;
-	bool		agrees;
-
-	if ((tag & 3) == 0)
-		end = append_literal(end, element_length(tag));
-	else
-	{
-		end[0] = (uint8_t) tag;
-		end[1] = distance;
-		end += 1 + distance_bytes[tag & 3];
-	}
-	src_size = (size_t) (append_literal(end, tail) - block);
-	src = memcpy(malloc(src_size), block, src_size);
-	is_valid = codec_snappy_decompress(NULL, src, src_size, ours, size);
-	if (snappy_uncompress((const char *) src, src_size, theirs, &size) == SNAPPY_OK)
-		agrees = is_valid && memcmp(ours, theirs, size) == 0;
-	else
-		agrees = !is_valid;
-	free(src);
-	free(ours);
-	return agrees;
-}
-
-/* The distances include 0, all that overlap, and some before the start of the output. */
-static void
-snappy_elements_match_the_library(LakeArena *arena)
-{
-	static const size_t tails[] = {1, 15, 16, 17, 18, 76, 77, 78, 200};
-
-	(void) arena;
-	for (int tag = 0; tag < 256; tag++)
-	{
-		for (uint8_t distance = 0; distance <= 102; distance++)
-		{
-			for (size_t i = 0; i < sizeof tails / sizeof *tails; i++)
-				CHECK(agrees_with_libsnappy(tag, distance, tails[i]));
-		}
-	}
-}
-
 static const UnitTest tests[] = {
-	UNIT(snappy_elements_match_the_library),
 	UNIT(large_pages_can_be_canceled),
 	UNIT(large_blocks_stay_within_bounds),
 	UNIT(compression_round_trips),
