@@ -18,7 +18,7 @@ TWINS = "tiered", "twin"
 def load(server, schema, cold):
     """Creates a schema's tables.  Each hundred events have the same parent."""
     total = cold + HOT
-    at = f"""CASE WHEN g <= {cold} THEN current_date - 100 - ({cold} - g) * interval '200 days' / {cold}
+    at = f"""CASE WHEN g <= {cold} THEN current_date - 100 - ({cold} - g)::float8 / {cold} * interval '200 days'
                   ELSE current_date - ({total} - g) * interval '20 days' / {HOT} END"""
     server.run(f"""CREATE SCHEMA {schema}; SET search_path = {schema};
         CREATE TABLE parents AS SELECT generate_series(0, {total // 100 + 1}) AS id;
