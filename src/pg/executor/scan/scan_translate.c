@@ -22,7 +22,19 @@
 
 /* ---- values ---- */
 
-/* Returns the state of an expression, initializing it on first use. */
+/* Like equal(), but faster for parameters, of which a scan can have thousands. */
+static bool
+is_same_value(const Expr *a, const Expr *b)
+{
+	if (IsA(a, Param) && IsA(b, Param) && ((Param *) a)->paramid != ((Param *) b)->paramid)
+		return false;
+	return equal(a, b);
+}
+
+/*
+ * Returns the state of an expression, initializing it on first use.  The translation of a qual may
+ * build the expression each time, so its address means nothing, and we keep a copy.
+ */
 static ScanValue *
 value_state(LakeScan *scan, Expr *expr)
 {
@@ -33,13 +45,13 @@ value_state(LakeScan *scan, Expr *expr)
 	foreach(cell, scan->values)
 	{
 		value = lfirst(cell);
-		if (value->expr == expr)
+		if (is_same_value(value->expr, expr))
 			return value;
 	}
 	old_context = MemoryContextSwitchTo(scan->context);
 	value = palloc(sizeof *value);
-	value->expr = expr;
-	value->state = ExecInitExpr(expr, &scan->node->ss.ps);
+	value->expr = copyObject(expr);
+	value->state = ExecInitExpr(value->expr, &scan->node->ss.ps);
 	scan->values = lappend(scan->values, value);
 	MemoryContextSwitchTo(old_context);
 	return value;
