@@ -97,6 +97,17 @@ SELECT show(q) FROM unnest(ARRAY[$$d IS NOT DISTINCT FROM '2025-03-30'$$, $$'202
   $$d IS NOT DISTINCT FROM nullif(current_date, current_date)$$, $$d IS DISTINCT FROM nullif(current_date, current_date)$$,
   $$tz IS DISTINCT FROM date '2025-03-30'$$, 'ts IS DISTINCT FROM d']) q;
 
+-- COALESCE, and ranges.  The function hides an "@".
+CREATE FUNCTION has(anyrange, anyelement) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT $1 @> $2';
+SELECT show(q) FROM unnest(ARRAY[$$coalesce(d, 'infinity') > '2025-03-30'$$, $$NOT '2025-03-30' >= coalesce(d, ts::date, '2026-01-01')$$,
+  $$coalesce(nullif(current_date, current_date), d) = '2025-03-30'$$, $$coalesce(id, 1 / (current_date - current_date)) = 5$$,
+  $$has(tstzrange(tz, NULL), '2025-03-30')$$, $$daterange(NULL, d, '(]') && '(2025-03-29,2025-03-31)'$$,
+  $$NOT has(daterange(d, NULL), '2025-03-30')$$, $$(ts, ts) OVERLAPS (timestamp '2025-03-31', timestamp '2025-03-30')$$]) q;
+SELECT compare(format('SELECT count(*), sum(id) FROM @ WHERE has(%s, d)', r)) FROM unnest(ARRAY[$$daterange '(2025-03-29,2025-03-31]'$$,
+  $$daterange '(,2025-03-01)'$$, $$daterange '(,)'$$, $$daterange 'empty'$$, $$daterange(current_date + 9000, NULL)$$]) r;
+SELECT compare($$SELECT sum((SELECT sum(id) FROM @ WHERE has(r, id))) FROM (
+  SELECT int4range(nullif(g * 9, 18), nullif(g * 11, 33)) r FROM generate_series(0, 20) g OFFSET 0) s$$);
+
 -- 02:30 is skipped and means 03:30, so the least of many local times is not the earliest instant.
 SET TimeZone = 'Europe/Berlin';
 CALL on_both('TRUNCATE @');

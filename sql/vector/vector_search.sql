@@ -50,6 +50,19 @@ SELECT searched('SELECT count(*), sum(a.id * b.id) FROM @ a JOIN local b ON ' ||
     'a.f = b.f OR a.d = b.d']) condition;
 SET timezone = 'UTC';
 
+-- Ranges and periods, which can be empty, unbounded or reversed.  The functions hide an "@".
+CREATE FUNCTION has(anyrange, anyelement) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT $1 @> $2';
+CREATE FUNCTION is_in(anyelement, anyrange) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT $1 <@ $2';
+CREATE TABLE spans AS
+SELECT id, lo::int, hi::int, int4range(least(lo, hi)::int, hi::int, '(]') AS r, timestamp '2000-01-01' + lo * interval '5 hours' AS since,
+       timestamp '2000-01-01' + hi * interval '5 hours' AS until FROM heap_dim;
+ANALYZE spans;
+SELECT searched(format(query, condition)) FROM unnest(ARRAY['has(int8range(least(b.lo, b.hi), b.hi, ''[]''), a.x::int8)']) condition, joins;
+SELECT searched('SELECT count(*), sum(a.id * b.id) FROM @ a JOIN spans b ON ' || condition) FROM unnest(ARRAY[
+    'is_in(a.x, b.r)', 'b.r && int4range(a.x, a.x + 3)', 'a.k = b.id % 2 AND has(b.r, a.x)', 'has(numrange(b.lo, b.lo + b.id / 2, ''(]''), a.d)',
+    'has(tsrange(least(b.since, b.until), b.until), a.ts)', 'has(daterange(a.day, a.day + 2, ''(]''), b.since::date)',
+    '(a.ts, interval ''2 hours'') OVERLAPS (b.since, b.until)', 'NOT is_in(a.x, b.r)']) condition;
+
 -- The index leaves few pairs to the join's quals, also if there are keys.
 SELECT coalesce(substring(properties('SELECT count(*) FROM @ a JOIN @ b ON ' || condition, '{Rows Removed by Join Filter}', 'ANALYZE')
                  FROM '\d+')::int, 0) < 25000

@@ -29,6 +29,9 @@ SELECTIVE = {"int": ["id", "k"], "text": ["name"], "uuid": ["u", "u7"]}
 LOADED = """id k i2 i4 i8 wide2 wide4 wide8 n5 n12 n15 wide18 wide38 whole38 free f4 f8 s name v ch icu ci
     d ts tz tm b u u7 bin j e absent doc tags numbers""".split()
 
+# The range type of each kind that has one
+RANGES = {"int": "int8range", "numeric": "numrange", "date": "daterange", "timestamp": "tsrange",
+          "timestamptz": "tstzrange"}
 # Kinds without min and max
 UNORDERED = ("bool", "uuid", "bytea", "jsonb")
 # The kind of the elements of each kind of array
@@ -133,6 +136,11 @@ class Generator(Expressions):
         kind = self.kind([column for column in right if column.kind in {other.kind for other in left}] or right)
         one, two = (self.leaf(left, kind).sql for _ in range(2))
         low, high = (self.leaf(right, self.pick(kind, kind, kind, *RELATED.get(kind, []))).sql for _ in range(2))
+        if kind in RANGES and self.chance(0.4):
+            low, high = (self.leaf(right, kind).sql for _ in range(2))
+            left_range, right_range = (f"{RANGES[kind]}(least({a}, {b}), nullif(greatest({a}, {b}), {a}), '[]')"
+                                       for a, b in ((one, two), (low, high)))
+            return self.pick(f"{right_range} @> ({one})::{KINDS[kind][0]}", f"{left_range} && {right_range}")
         return self.pick(f"{one} {self.pick('<', '<=', '>', '>=', '<>')} {low}",
                          f"{one} BETWEEN {low} AND {high}", f"{one} >= {low} AND {one} < {high}",
                          f"{one} < {high} AND {two} > {low}")

@@ -100,6 +100,7 @@ EXTREMES = {
                "float8 'NaN'", "float8 '-Infinity'", "numeric 'Infinity'"],
     "string": ["text 'abcde'", "bpchar 'a     '", "name 'a'"], "time": ["time '24:00'", "time '12:00:00.0004'"],
     "year": ["2021.5", "70000", "1e9"]}
+RANGES = {"timestamptz": "tstzrange", "timestamp": "tsrange", "date": "daterange"}
 PATTERNS = ["a%", "a", "a ", "a   ", "a___", "a %", "% ", "ab%", "%b%", "é%", "l%", "A%"]
 OPERATORS = ["=", "<", "<=", ">", ">=", "=", "<", "<=", ">", ">=", "<>"]
 # A scan translates lists of more elements than 100 in another way.
@@ -210,6 +211,16 @@ class Comparisons:
             sql = f"repeat_array({sql}, {LONG_LIST_COPIES})"
         return self.supplied(sql, type_name and f"{type_name}[]")
 
+    def range_test(self, sql, operand):
+        """Tests for containment or overlap, in ranges whose ends are in order or missing."""
+        one, two = (self.constant(operand, operand.kind) for _ in range(2))
+        low, high = (self.pick(*[f"{end}({one}, {two})"] * 4, "NULL") for end in ("least", "greatest"))
+        name, ends = RANGES[operand.kind], self.pick("[)", "[]", "(]", "()")
+        literal = self.supplied(f"{name}({low}, {high}, '{ends}')", name)
+        since = self.pick(f"{name}({sql}, NULL, '{ends}')", f"{name}(NULL, {sql}, '{ends}')")
+        return self.pick(f"{sql} <@ {literal}", f"{literal} @> {sql}", f"{since} @> {one}", f"{since} && {literal}",
+                         f"(({sql}, {sql}) OVERLAPS ({one}, {two}))")
+
     def comparison(self, alias, column=None):
         operand = self.operand(column or self.column())
         sql = operand.template.format(alias + operand.column)
@@ -229,6 +240,8 @@ class Comparisons:
                       f"({self.array(operand)})"] * 3,
             lambda: f"{sql} {self.pick('', 'NOT ')}BETWEEN {self.literal(operand)} AND {self.literal(operand)}",
             lambda: f"{sql} {self.pick('', 'NOT ')}IN ({self.literal(operand)}, {self.literal(operand)})",
+            lambda: f"coalesce({sql}, {self.constant(operand)}) {operator} {self.literal(operand)}",
+            *[lambda: self.range_test(sql, operand)] * 2 * (operand.kind in RANGES),
             lambda: self.pick(f"({sql}, {alias}id) > ({self.constant(operand)}, 40)", f"{sql} IS NULL"))()
 
     def condition(self, alias=""):

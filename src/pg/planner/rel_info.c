@@ -84,7 +84,8 @@ can_translate(PlannerInfo *root, RelOptInfo *baserel, RestrictInfo *info, bool m
 		return false;
 	if (plan->is_unavailable)
 		return scan_can_evaluate((Node *) info->clause) &&
-			!((IsA(info->clause, BoolExpr) || IsA(info->clause, RowCompareExpr)) &&
+			!((evaluation_has_branches((Node *) info->clause) ||
+			   IsA(info->clause, RowCompareExpr)) &&
 			  evaluation_initplan_can_fail((Node *) info->clause, root));
 	result = pushdown_qual(&scope, info->clause, &predicate);
 	if (may_widen &&

@@ -25,6 +25,7 @@
 #include "pg/pushdown/quals/column_operand.h"
 #include "pg/pushdown/quals/comparison.h"
 #include "pg/pushdown/quals/quals.h"
+#include "pg/pushdown/quals/range_condition.h"
 #include "pg/pushdown/quals/row_comparison.h"
 #include "pg/util/compat.h"
 
@@ -341,23 +342,69 @@ push_bool_expr(const PushScope *scope, BoolExpr *expr, bool negate,
 	return worst;
 }
 
+/* Returns "value IS [NOT] NULL AND clause", with an operand of the clause replaced. */
+static Expr *
+coalesce_arm(const OpExpr *clause, int side, Expr *value, NullTestType type, Expr *operand)
+{
+	NullTest   *test = makeNode(NullTest);
+	OpExpr	   *result = makeNode(OpExpr);
+
+	test->arg = value;
+	test->nulltesttype = type;
+	*result = *clause;
+	result->args = list_copy(clause->args);
+	lfirst(list_nth_cell(result->args, side)) = operand;
+	return make_andclause(list_make2(test, result));
+}
+
+/*
+ * Returns "COALESCE(a, b) op literal" as "a IS NOT NULL AND a op literal OR a IS NULL AND b op
+ * literal", which is true, false or null in the same cases.  Returns NULL for other clauses.
+ */
+static Expr *
+expand_coalesce(const PushScope *scope, const OpExpr *clause)
+{
+	int			side = push_is_literal(scope, linitial(clause->args)) ? 1 : 0;
+	const CoalesceExpr *operand = list_nth(clause->args, side);
+	CoalesceExpr *rest;
+	Expr	   *first;
+
+	if (!IsA(operand, CoalesceExpr) || list_length(operand->args) < 2 ||
+		!push_is_literal(scope, list_nth(clause->args, 1 - side)))
+		return NULL;
+	first = linitial(operand->args);
+	rest = makeNode(CoalesceExpr);
+	*rest = *operand;
+	rest->args = list_copy_tail(operand->args, 1);
+	return make_orclause(list_make2(coalesce_arm(clause, side, first, IS_NOT_NULL, first),
+									coalesce_arm(clause, side, first, IS_NULL,
+												 list_length(rest->args) > 1 ? (Expr *) rest :
+												 linitial(rest->args))));
+}
+
 /* Translates any Boolean expression, or its negation if negate is set. */
 static PushResult
 push_condition(const PushScope *scope, Expr *expr, bool negate,
 			   Predicate **result)
 {
 	Operand		operand;
+	List	   *bounds;
+	Expr	   *expanded;
 
 	check_stack_depth();
 	if (IsA(expr, BoolExpr))
 		return push_bool_expr(scope, (BoolExpr *) expr, negate, result);
 	if (push_is_literal(scope, (Node *) expr))
 		return push_literal(scope, expr, negate, result);
+	if (scope->may_widen && !negate && (bounds = range_condition_bounds((Node *) expr)) != NIL)
+		return push_condition(scope, make_andclause(bounds), false, result);
 	switch (nodeTag(expr))
 	{
 		case T_OpExpr:
 			if (list_length(((OpExpr *) expr)->args) != 2)
 				return PUSH_NO;
+			if ((expanded = expand_coalesce(scope, (OpExpr *) expr)) != NULL)
+				return push_condition(scope, expanded, negate, result);
 			return push_operator(scope, (OpExpr *) expr, negate, result);
 		case T_DistinctExpr:
 			return push_not_true(scope, (DistinctExpr *) expr, negate, result);

@@ -12,6 +12,7 @@
 #include "optimizer/restrictinfo.h"
 #include "utils/lsyscache.h"
 
+#include "pg/pushdown/quals/range_condition.h"
 #include "pg/util/compat.h"
 #include "pg/vector/path/search_conditions.h"
 
@@ -269,6 +270,11 @@ search_conditions_find(PlannerInfo *root, const List *quals, Relids probe, Relid
 
 		if (IsA(clause, ScalarArrayOpExpr) && (match = match_array(&sides, clause)) != NULL)
 			return list_make1(match);
+	}
+	foreach_ptr(const Node, clause, clauses)
+	{
+		if (list_length(found = find_range(&sides, range_condition_bounds(clause))) == 2)
+			return found;
 	}
 	return find_range(&sides, clauses);
 }
