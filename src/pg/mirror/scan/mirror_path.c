@@ -26,6 +26,7 @@
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/scan/lake_exclusion.h"
 #include "pg/mirror/scan/mirror_path.h"
+#include "pg/mirror/scan/queue_limit.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/transparency.h"
@@ -33,9 +34,6 @@
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-
-/* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
-#define LOOKUP_COST 60
 
 /* The cost of decoding a lake row's key and testing it, as a multiple of cpu_operator_cost */
 #define PROBE_COST 0.8
@@ -246,6 +244,7 @@ static Plan *
 create_queue_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist,
 				  List *clauses, List *children)
 {
+	const LakePlan *plan = rel->fdw_private;
 	CustomScan *scan = makeNode(CustomScan);
 	List	   *quals = extract_actual_clauses(clauses, false);
 
@@ -255,8 +254,9 @@ create_queue_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tl
 	scan->scan.plan.targetlist = tlist;
 	scan->scan.plan.qual = quals;
 	scan->custom_private =
-		list_make2(makeInteger(((const LakePlan *) rel->fdw_private)->replica->param),
-				   needed_columns(rel, (Node *) list_make2(path->path.pathtarget->exprs, quals)));
+		list_make3(makeInteger(plan->replica->param),
+				   needed_columns(rel, (Node *) list_make2(path->path.pathtarget->exprs, quals)),
+				   plan->replaces_source ? NIL : queue_limit_find(root, rel));
 	return &scan->scan.plan;
 }
 
@@ -275,7 +275,7 @@ create_queue_path(const Path *lake)
 
 	/* Rescans replay the rows that the first scan has looked up. */
 	if (lake->param_info == NULL && plan->replica->has_key)
-		per_row += LOOKUP_COST * cpu_tuple_cost;
+		per_row += QUEUED_KEY_COST * cpu_tuple_cost;
 	path->methods = &methods;
 	path->flags = CUSTOMPATH_SUPPORT_PROJECTION;
 	path->path.pathtype = T_CustomScan;

@@ -35,6 +35,7 @@
 #include "pg/config/guc.h"
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_translate.h"
+#include "pg/mirror/scan/queue_limit.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/tiering/write_statement.h"
@@ -155,15 +156,16 @@ map_qual(Node *node, void *arg)
 
 /*
  * Copies quals into a query on the queue or the source.  They are only an optimization, and must
- * not reveal the rows that a security barrier would have removed.
+ * not reveal the rows that a security barrier would have removed.  Returns true if it has copied all.
  */
-static void
+static bool
 add_quals(QueueScan *self, Query *query, SourceRows rows)
 {
+	int			copied = 0;
 	ListCell   *cell;
 
 	if (rt_fetch(1, query->rtable)->rtekind != RTE_RELATION)
-		return;
+		return false;
 	foreach(cell, self->state.ss.ps.plan->qual)
 	{
 		QualMapping mapping = {
@@ -183,7 +185,9 @@ add_quals(QueueScan *self, Query *query, SourceRows rows)
 		qual = map_qual(qual, &mapping);
 		if (!mapping.has_failed)
 			AddQual(query, qual);
+		copied += !mapping.has_failed;
 	}
+	return copied == list_length(self->state.ss.ps.plan->qual);
 }
 
 /* Plans the query for the source's share of the rows, and sets self->plan. */
@@ -191,6 +195,8 @@ static void
 prepare_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
 {
 	Oid			relid = RelationGetRelid(self->state.ss.ss_currentRelation);
+	List	   *limit = list_nth(((CustomScan *) self->state.ss.ps.plan)->custom_private,
+								 QUEUE_PRIVATE_LIMIT);
 	bool		uses_mirrors = lake_use_mirrors;
 	List	   *columns = NIL;
 	QueryScope	scope = {0};
@@ -204,7 +210,10 @@ prepare_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
 		mirror_queued_rows_sql(&scope, mirror, columns);
 	query = internal_select(&scope, self->sql, mirror_column_types(relid, columns));
 	first = linitial(query->rtable);
-	add_quals(self, first->rtekind == RTE_SUBQUERY ? first->subquery : query, rows);
+	self->arguments = NIL;
+	if (add_quals(self, first->rtekind == RTE_SUBQUERY ? first->subquery : query, rows) &&
+		rows == SOURCE_ALL_ROWS && limit != NIL)
+		queue_limit_add(query, limit, relid, self->attnums);
 
 	/*
 	 * Keep the query from reading the mirror again.  Set the variable
@@ -472,9 +481,22 @@ queue_execute(CustomScanState *node)
 static void
 queue_begin(CustomScanState *node, EState *estate, int eflags)
 {
-	((QueueScan *) node)->attnums = list_nth(((CustomScan *) node->ss.ps.plan)->custom_private,
-											 QUEUE_PRIVATE_ATTNUMS);
-	(void) lake_half((QueueScan *) node);
+	QueueScan  *self = (QueueScan *) node;
+	LakeScan   *lake = lake_half(self);
+	const Plan *source;
+
+	self->attnums = list_nth(((CustomScan *) node->ss.ps.plan)->custom_private,
+							 QUEUE_PRIVATE_ATTNUMS);
+
+	/* With parameters, the cost would be that of only one among many passes. */
+	if (lake == NULL || !lake->replica->has_long_queue ||
+		has_executor_parameter((Node *) node->ss.ps.plan->qual))
+		return;
+	prepare_query(self, lake->replica->mirror, SOURCE_ALL_ROWS);
+	source = self->plan->planTree;
+	if (scan_mirror_weigh_queue(lake, source->total_cost + source->plan_rows * cpu_tuple_cost) !=
+		SOURCE_ALL_ROWS)
+		self->plan = NULL;
 }
 
 static void

@@ -10,7 +10,8 @@
 typedef enum QueuePrivate
 {
 	QUEUE_PRIVATE_PARAM,		/* Integer; see ReplicaPlan.param */
-	QUEUE_PRIVATE_ATTNUMS		/* integer list of the attributes to return */
+	QUEUE_PRIVATE_ATTNUMS,		/* integer list of the attributes to return */
+	QUEUE_PRIVATE_LIMIT			/* the result of queue_limit_find() */
 } QueuePrivate;
 
 /* Registers the node's methods, at library load. */

@@ -8,7 +8,8 @@
  * from the source.
  *
  * 2. If the queue may not list every difference, or the matching version of the lake table
- * cannot be read, this scan is bypassed and the source supplies all rows.
+ * cannot be read, this scan is bypassed and the source supplies all rows.  So it does if that costs
+ * less than looking up the keys of a long queue.
  *
  * 3. Some reasons for that do not follow from the snapshot, so a parallel worker could decide
  * differently.  A leader that bypasses a scan uses no workers, and a worker never does.
@@ -25,10 +26,13 @@
  */
 #include "postgres.h"
 
+#include <math.h>
+
 #include "access/parallel.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "executor/executor.h"
+#include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -64,6 +68,9 @@
 
 /* With more keys than this, their lookups would take longer than reading the source. */
 #define MAX_KEY_BYTES	((uint64) 64 << 20)
+
+/* From this many entries on, it is worth planning a query on the source to compare the costs. */
+#define LONG_QUEUE_ENTRIES	250
 
 uint64		scans_bypassed = 0;
 
@@ -322,6 +329,7 @@ divide_rows(LakeScan *scan)
 	const Mirror *mirror = scan->replica->mirror;
 	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
 	bool		is_worker = follows_leader(scan);
+	int64		entries;
 
 	if (IsParallelWorker())
 	{
@@ -339,9 +347,14 @@ divide_rows(LakeScan *scan)
 	}
 	if (scan->explain_only)
 		return SOURCE_QUEUED_ROWS;
-	if (mirror_queue_count(mirror, snapshot, 1) == 0)
+	entries = mirror_queue_count(mirror, snapshot, mirror->has_key ? LONG_QUEUE_ENTRIES : 1);
+	if (entries == 0)
 		return SOURCE_NO_ROWS;
-	if (mirror->has_key && !load_keys(scan, !is_worker))
+
+	/* A leader must have decided when it starts its workers. */
+	scan->replica->has_long_queue = entries == LONG_QUEUE_ENTRIES && !IsParallelWorker() &&
+		!scan->node->ss.ps.state->es_plannedstmt->parallelModeNeeded;
+	if (mirror->has_key && !scan->replica->has_long_queue && !load_keys(scan, !is_worker))
 		return SOURCE_ALL_ROWS;
 	return SOURCE_QUEUED_ROWS;
 }
@@ -582,8 +595,26 @@ parameters_exclude_old_rows(LakeScan *scan)
 }
 
 SourceRows
+scan_mirror_weigh_queue(LakeScan *scan, Cost source_cost)
+{
+	MemoryContext caller = MemoryContextSwitchTo(scan->context);
+	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
+	double		entries = ceil(source_cost / (QUEUED_KEY_COST * cpu_tuple_cost));
+	bool		is_cheaper = entries < PG_INT32_MAX &&
+		mirror_queue_count(scan->replica->mirror, snapshot, entries) == entries;
+
+	scan->replica->has_long_queue = false;
+	if (is_cheaper || !load_keys(scan, true))
+		set_decision(scan, SOURCE_ALL_ROWS);
+	MemoryContextSwitchTo(caller);
+	return scan->replica->source_rows;
+}
+
+SourceRows
 scan_mirror_decide(LakeScan *scan)
 {
+	if (scan->replica->has_long_queue)
+		return scan_mirror_weigh_queue(scan, INFINITY);
 	if (!scan->replica->is_decided && scan->replica->awaits_parameters &&
 		parameters_exclude_old_rows(scan))
 		return SOURCE_NO_ROWS;

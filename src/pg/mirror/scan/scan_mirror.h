@@ -26,6 +26,9 @@ typedef enum SourceRows
 	SOURCE_ALL_ROWS				/* the scan returns at most the cold rows */
 } SourceRows;
 
+/* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
+#define QUEUED_KEY_COST 60
+
 typedef struct ReplicaScan
 {
 	const Mirror *mirror;		/* NULL if an old version is read */
@@ -34,6 +37,7 @@ typedef struct ReplicaScan
 	Relation	queue;			/* open if the mirror is read */
 	bool		awaits_parameters;	/* may those exclude all old rows? */
 	bool		is_decided;
+	bool		has_long_queue; /* is scan_mirror_weigh_queue() due? */
 	SourceRows	source_rows;
 	int64		key_count;
 	Boundary	boundary;
@@ -54,6 +58,12 @@ extern void scan_mirror_end(LakeScan *scan);
  * parameters exclude all old rows of a transparent table.
  */
 extern SourceRows scan_mirror_decide(LakeScan *scan);
+
+/*
+ * Completes the decision for a long queue, before any row is read.  The source supplies all rows if
+ * source_cost, its cost of doing so, is below that of looking up the queued keys.
+ */
+extern SourceRows scan_mirror_weigh_queue(LakeScan *scan, Cost source_cost);
 
 /*
  * Does the scan return no rows, because its mirror's source supplies them all, or none is wanted?
