@@ -14,6 +14,7 @@
 #include "data/read/delete_scan.h"
 #include "hudi/hudi_keys.h"
 #include "hudi/hudi_kryo.h"
+#include "types/batch.h"
 
 /* Versions of delete blocks */
 #define KRYO_DELETES		2
@@ -175,7 +176,7 @@ typedef struct RowReader
 	const HudiKeyColumns *columns;
 	int		   *sources;		/* per column, its index in the batch, or -1 */
 	LakeBuffer	ordering;
-	int64_t		row;
+	const DeleteScan *scan;
 	bool		is_partial;
 	HudiRecordVisitor visit;
 	void	   *arg;
@@ -213,13 +214,21 @@ take_rows(void *arg, const LakeVector *const *vectors, uint32_t count)
 {
 	RowReader  *reader = arg;
 	const HudiKeyColumns *columns = reader->columns;
+	const DeleteScan *scan = reader->scan;
+	uint8_t		is_wanted[BATCH_MAX_ROWS] = {};
 	char		digits[24];
 
+	if (scan->wanted != NULL)
+		bitmap_mark(scan->wanted, (uint64_t) scan->position, count, is_wanted);
 	for (uint32_t row = 0; row < count; row++)
 	{
-		LakeValue	value = value_at(reader, vectors, COLUMN_KEY, row);
-		HudiRecord	record = {.key = value.bytes, .row = reader->row++,
-		.is_partial = reader->is_partial};
+		HudiRecord	record = {.row = scan->position + row, .is_partial = reader->is_partial};
+		LakeValue	value;
+
+		if (scan->wanted != NULL && !is_wanted[row])
+			continue;
+		value = value_at(reader, vectors, COLUMN_KEY, row);
+		record.key = value.bytes;
 
 		/* Every record can refer to the same long key or ordering value. */
 		lake_check_interrupts();
@@ -247,12 +256,13 @@ take_rows(void *arg, const LakeVector *const *vectors, uint32_t count)
 
 void
 hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema *file,
-					bool is_partial,
+					bool is_partial, const LakeBitmap *wanted,
 					HudiRecordVisitor visit, void *arg)
 {
 	const LakeField **present = lake_alloc_array(arena, (size_t) columns->count, sizeof *present);
-	RowReader	reader = {.columns = columns, .is_partial = is_partial, .visit = visit, .arg = arg};
-	DeleteScan	scan = {.arena = arena, .truncate = true, .schema = file};
+	DeleteScan	scan = {.arena = arena, .truncate = true, .schema = file, .wanted = wanted};
+	RowReader	reader = {.columns = columns, .scan = &scan, .is_partial = is_partial,
+	.visit = visit, .arg = arg};
 	int			count = 0;
 
 	reader.sources = lake_alloc_array(arena, (size_t) columns->count, sizeof(int));

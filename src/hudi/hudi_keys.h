@@ -4,6 +4,7 @@
 #ifndef LAKE_HUDI_KEYS_H
 #define LAKE_HUDI_KEYS_H
 
+#include "base/roaring/bitmap.h"
 #include "data/column/column_map.h"
 #include "hudi/hudi_config.h"
 #include "hudi/hudi_schema.h"
@@ -43,11 +44,11 @@ extern const HudiKeyColumns *hudi_key_columns(LakeArena *arena, const HudiConfig
 											  const HudiSchema *schema);
 
 /*
- * Visits the rows of a base file or data block.  Throws CORRUPT for a missing key,
- * and UNSUPPORTED for partial updates that lack an ordering column.
+ * Visits the wanted rows of a base file or data block, or all if that is NULL.  Throws CORRUPT for
+ * a missing key, and UNSUPPORTED for partial updates that lack an ordering column.
  */
 extern void hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema *file,
-								bool is_partial,
+								bool is_partial, const LakeBitmap *wanted,
 								HudiRecordVisitor visit, void *arg);
 
 /* Visits the content of a delete block.  Throws CORRUPT or UNSUPPORTED. */

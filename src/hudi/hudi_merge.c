@@ -7,6 +7,9 @@
  * only after merging, and whole rows are never held in memory.  Hudi technical
  * specification, "Snapshot Queries".
  *
+ * A base row that fails the scan's predicate is not returned, obsolete or not.  So a lookup
+ * needs the keys of only a few base rows; see find_candidates().
+ *
  * Blocks of partial updates are the exception.  Their records are assembled, and
  * follow all other parts.
  */
@@ -56,6 +59,7 @@ typedef struct Merge
 	LakeBitmap **obsolete;		/* for each part */
 	HudiResolver *resolver;
 	HudiAssembler *assembler;	/* NULL without partial updates */
+	const LakeBitmap *candidates;	/* the base rows to resolve; NULL for all */
 	int			current;		/* the part being read */
 	int64_t		position;		/* number of rows in the parts before it */
 } Merge;
@@ -64,6 +68,13 @@ static int
 part_count(const Merge *merge)
 {
 	return (int) merge->parts.count;
+}
+
+static void
+advance_position(Merge *merge, int64_t rows)
+{
+	if (ckd_add(&merge->position, merge->position, rows))
+		lake_throw(LAKE_ERROR_LIMIT, "Hudi file slice has too many rows");
 }
 
 static InputFile *
@@ -230,6 +241,90 @@ find_parts(LakeArena *arena, ObjectStore *store, const TaskMerger *merger)
 	return merge;
 }
 
+/* ---- the base rows that matter ---- */
+
+/* All rows of a slice's base file or of its logs, as the merger of a task and as its iterator */
+typedef struct RawParts
+{
+	TaskMerger	merger;
+	TaskParts	iterator;
+	Merge	   *merge;
+	bool		wants_logs;
+	int			next;
+} RawParts;
+
+static bool
+next_raw_part(TaskParts *iterator, LakeArena *arena, TaskPart *result)
+{
+	RawParts   *raw = (RawParts *) ((char *) iterator - offsetof(RawParts, iterator));
+
+	while (raw->next < (raw->wants_logs ? part_count(raw->merge) : 1))
+	{
+		Part	   *part = &raw->merge->parts.items[raw->next++];
+
+		if (part->block.type == HUDI_BLOCK_DELETE)
+			continue;
+		result->schema = open_part(raw->merge, arena, part, raw->merge->mapping);
+		result->schema->first_position = raw->merge->position;
+		advance_position(raw->merge, part->rows);
+		if (part->file->is_log == raw->wants_logs)
+			return true;
+	}
+	return false;
+}
+
+static TaskParts *
+open_raw_parts(const ScanTask *task, LakeArena *, const TaskReaderOptions *)
+{
+	RawParts   *raw = (RawParts *) task->merger;
+
+	raw->next = 0;
+	raw->merge->position = 0;
+	return &raw->iterator;
+}
+
+/*
+ * Returns the base rows that the reader might return, or NULL if all must be resolved.  That is so
+ * if a log has a row that it might return, and any base row can supersede that one by its
+ * ordering value.
+ */
+static const LakeBitmap *
+find_candidates(Merge *merge, const ScanTask *task, const TaskReaderOptions *options)
+{
+	TaskReaderOptions filter = *options;
+	RawParts	raw = {.merger = *task->merger, .iterator = {next_raw_part}, .merge = merge,
+	.wants_logs = true};
+	ScanTask	raw_task = *task;
+	const LakeBitmap *result = NULL;
+	LakeArena  *scratch;
+	TaskReader *reader;
+	LakeBatch	batch;
+
+	if (options->predicate != NULL && options->has_row_predicate)
+		filter.predicate = options->row_predicate;
+	if (filter.predicate == NULL || merge->slice->base == NULL || part_count(merge) == 1)
+		return NULL;
+	filter.has_row_predicate = false;
+	filter.hidden = NULL;
+	filter.top_n.threshold = NULL;
+	filter.queue = NULL;
+	raw.merger.open = open_raw_parts;
+	raw_task.merger = &raw.merger;
+	scratch = lake_arena_create(merge->arena, "Hudi candidates");
+	reader = task_reader_create(scratch, &filter);
+	task_reader_begin(reader, &raw_task);
+	if (merge->slice->table->config->ordering_fields.count == 0 ||
+		!task_reader_next(reader, &batch))
+	{
+		raw.wants_logs = false;
+		task_reader_begin(reader, &raw_task);
+		result = task_reader_drain(merge->arena, reader);
+	}
+	lake_arena_destroy(scratch);
+	merge->position = 0;
+	return result;
+}
+
 /* ---- the first pass ---- */
 
 static void
@@ -270,7 +365,8 @@ read_keys(Merge *merge, const HudiKeyColumns *columns, int number, HudiRecordVis
 	}
 	else
 		hudi_keys_read_rows(scratch, columns, open_part(merge, scratch, part, columns->mapping),
-							part->block.is_partial, visit, arg);
+							part->block.is_partial, part->file->is_log ? NULL : merge->candidates,
+							visit, arg);
 	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 }
@@ -327,13 +423,6 @@ read_fragments(Merge *merge)
 
 /* ---- the task's parts ---- */
 
-static void
-advance_position(Merge *merge, int64_t rows)
-{
-	if (ckd_add(&merge->position, merge->position, rows))
-		lake_throw(LAKE_ERROR_LIMIT, "Hudi file slice has too many rows");
-}
-
 static bool
 next_part(TaskParts *parts, LakeArena *arena, TaskPart *result)
 {
@@ -379,7 +468,10 @@ open_parts(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *opti
 		read_fragments(merge);
 	}
 	else
+	{
+		merge->candidates = find_candidates(merge, task, options);
 		find_obsolete_rows(merge, memory);
+	}
 	merge->current = 0;
 	merge->base.next = next_part;
 	return &merge->base;

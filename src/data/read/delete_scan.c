@@ -76,15 +76,22 @@ delete_scan_row_group(DeleteScan *scan, int row_group, RowsFunction take,
 	while (left > 0)
 	{
 		uint32_t	count = left < limit ? (uint32_t) left : limit;
+		uint64_t	first = (uint64_t) scan->position;
+		bool		is_wanted = scan->wanted == NULL ||
+			bitmap_count_range(scan->wanted, first, first + count) > 0;
 
 		lake_check_interrupts();
-		for (int i = 0; i < scan->column_count; i++)
+		for (int i = 0; i < scan->column_count && !is_wanted; i++)
+			parquet_reader_skip(scan->reader, i, count);
+		for (int i = 0; i < scan->column_count && is_wanted; i++)
 			scan->vectors[i] =
 				vector_converter_apply(scan->converters[i],
 									   parquet_reader_read(scan->reader, i,
 														   count),
 									   count);
-		take(arg, scan->vectors, count);
+		if (is_wanted)
+			take(arg, scan->vectors, count);
+		scan->position += count;
 		left -= count;
 	}
 }
@@ -105,5 +112,6 @@ delete_scan_all(DeleteScan *scan, RowsFunction take, void *arg)
 				vector_converter_apply(scan->converters[i],
 									   avro_rows_column(avro, scan->maps[i].position), count);
 		take(arg, scan->vectors, count);
+		scan->position += count;
 	}
 }

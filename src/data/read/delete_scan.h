@@ -4,6 +4,7 @@
 #ifndef LAKE_DELETE_SCAN_H
 #define LAKE_DELETE_SCAN_H
 
+#include "base/roaring/bitmap.h"
 #include "data/column/column_map.h"
 #include "data/column/vector_convert.h"
 #include "data/read/read_options.h"
@@ -22,6 +23,10 @@ struct DeleteScan
 	bool		truncate;		/* nanoseconds, as in TaskReaderOptions */
 	uint32_t	batch_rows;		/* per Parquet batch; 0 for BATCH_MAX_ROWS */
 	FileSchema *schema;
+
+	/* If set, delete_scan_all() may skip batches without any of these rows. */
+	const LakeBitmap *wanted;
+	int64_t		position;		/* there, of the current batch's first row */
 	int			column_count;
 	ColumnMap  *maps;
 	VectorConverter **converters;
