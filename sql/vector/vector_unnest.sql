@@ -32,6 +32,28 @@ SELECT check_unnest('SELECT b.k, count(*) FROM @ a, unnest(a.ints) i, @ b WHERE 
 SELECT check_unnest('SELECT count(*), count(t) FROM @ a LEFT JOIN (@ b CROSS JOIN unnest(b.tags) t) ON b.id = a.id + 7');
 SELECT check_unnest('SELECT count(*) FROM @, unnest(tags) t WHERE id + 0 < 0');
 
+-- Ordinality, and the parts of strings
+SELECT check_unnest('SELECT sum(n) FROM @, unnest(tags) WITH ORDINALITY u(t, n)');
+SELECT check_unnest('SELECT n, count(*), sum(i) FROM @, unnest(ints) WITH ORDINALITY u(i, n) WHERE n IN (1, 3, 19999) GROUP BY 1');
+SELECT check_unnest($$SELECT w, n, count(*) FROM @, regexp_split_to_table(tags[1] || csv, '[,A]', 'i') WITH ORDINALITY u(w, n) GROUP BY 1, 2$$);
+SELECT check_unnest($$SELECT regexp_split_to_table(tags[1], ''), count(*) FROM @ GROUP BY 1$$);
+SELECT check_unnest($$SELECT w, count(*) FROM @, string_to_table(tags[1] || csv, tags[2], 'x') w GROUP BY 1$$);
+SELECT check_unnest($$SELECT string_to_table(tags[k], ','), count(*) FROM @ GROUP BY 1$$);
+SELECT check_unnest($$SELECT count(*) FROM @, regexp_split_to_table(csv, ',', 'g')$$);
+
+-- Composite elements, of which the later ones can be null
+CREATE TYPE part AS (gone int, sku text, quantity numeric(6, 1), sizes int[]);
+ALTER TYPE part DROP ATTRIBUTE gone;
+CALL create_twins('_orders', $$
+    SELECT g AS id, (ARRAY[('s' || g % 5, g % 7 * 0.5, ARRAY[g, 1]), (NULL, 1, NULL),
+                           CASE WHEN g < 5000 THEN ('t', NULL, '{}')::part END]::part[])[1 : nullif(g % 5, 4)] AS parts
+    FROM generate_series(1, 6000) g$$);
+SELECT check_unnest('SELECT sku, sum(quantity), count(*) FROM @_orders, unnest(parts) GROUP BY 1');
+SELECT check_unnest('SELECT sum(s), sum(n) FROM @_orders, unnest(parts) WITH ORDINALITY p(sku, q, sizes, n), unnest(sizes) s WHERE q > 1');
+SELECT check_unnest('SELECT count(*), count(sku) FROM @_orders, unnest(parts || parts) WHERE id % 3 = 0');
+SELECT check_unnest('SELECT count(*) FROM @_orders, unnest(parts)');
+SELECT check_unnest('SELECT (p).sku, count(*) FROM (SELECT unnest(parts) p FROM @_orders) s GROUP BY 1');
+
 -- Rescans, and errors in rows that are not needed
 SELECT check_unnest('SELECT n, (SELECT sum(i) FROM @, unnest(ARRAY[n, k]) i WHERE id < n * 10) FROM generate_series(1, 3) n');
 SELECT check_unnest('SELECT * FROM (SELECT unnest(ARRAY[1, 10 / (5 - id)]) FROM @) s LIMIT 4');
@@ -39,7 +61,7 @@ SELECT check_unnest('SELECT sum(i) FROM @, unnest(ARRAY[1, 10 / (5 - id)]) i');
 
 -- These are left to PostgreSQL.
 SELECT check_unnest('SELECT unnest(tags), unnest(amounts) FROM @ WHERE id < 30');
-SELECT check_unnest('SELECT sum(n) FROM @, unnest(tags) WITH ORDINALITY u(t, n)');
+SELECT check_unnest('SELECT count(u) FROM @_orders, unnest(parts) u');
 SELECT check_unnest('SELECT count(*) FROM @ LEFT JOIN unnest(tags) t ON true');
 SELECT check_unnest('SELECT count(*) FROM @, unnest(tags) t WHERE random() < length(t) + 2');
 

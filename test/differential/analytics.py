@@ -109,7 +109,10 @@ class Generator(Expressions):
         if arrays and self.chance(0.3):
             array, numbered = self.pick(*arrays), self.chance(0.3)
             columns = [Expression("c0", ELEMENTS[array.kind], False, 20)] + [Expression("c1", "int", False, 9)] * numbered
-            return (f"unnest({array.sql}){' WITH ORDINALITY' * numbered} {alias}({', '.join(c.sql for c in columns)})",
+            call = f"unnest({array.sql})"
+            if array.kind == "texts" and self.chance(0.3):
+                call = f"{self.pick('string_to_table', 'regexp_split_to_table')}(({array.sql})::text, ',')"
+            return (f"{call}{' WITH ORDINALITY' * numbered} {alias}({', '.join(c.sql for c in columns)})",
                     qualified(alias, columns))
         query = self.special(lateral) if self.chance(0.3) else self.query(depth - 1, lateral)
         return f"{'LATERAL ' if lateral else ''}({query.sql}) {alias}", output_columns(alias, query)

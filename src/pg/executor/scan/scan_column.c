@@ -389,14 +389,37 @@ scan_column_fetch_rows(LakeScan *scan, const uint32 *rows, uint32 count, bool mi
 	return true;
 }
 
+/*
+ * Moves from a vector of structs and its converter to those of one attribute.  Returns false if
+ * the structs must be converted as a whole.
+ */
+static bool
+enter_member(AttrNumber member, const LakeVector **vector, ColumnConverter **converter)
+{
+	const RowConverter *row = (*converter)->row;
+	const LakeVector *structs = *vector;
+
+	if (row == NULL || (*converter)->checks_domain ||
+		(structs->nulls != NULL && memchr(structs->nulls, 1, structs->count) != NULL))
+		return false;
+	for (int i = 0; i < row->attribute_count; i++)
+	{
+		if (row->attributes[i].attribute != member - 1)
+			continue;
+		*vector = structs->children[row->attributes[i].field];
+		*converter = row->attributes[i].converter;
+		return !(*converter)->checks_domain;
+	}
+	return false;
+}
+
 int
-scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint32 *rows,
-						   uint32 count, uint32 **owners, Datum **values, bool **nulls)
+scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, AttrNumber member,
+						   const uint32 *rows, uint32 count, uint32 **owners, ScanColumn *target)
 {
 	const ColumnConverter *converter = column->converter;
 	ColumnInput input = {scan->binding.reader, column->input,
 	.context = CurrentMemoryContext, .budget = RUN_BYTES / 2};
-	ScanColumn	target = {0};
 	const LakeVector *lists;
 	uint32	   *elements;
 	uint64		total = 0;
@@ -410,10 +433,12 @@ scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint3
 	if (total > MAX_ELEMENTS)
 		return -1;
 	input.vector = lists->children[0];
+	target->converter = converter->array->element;
+	if (member != 0 && !enter_member(member, &input.vector, &target->converter))
+		return -1;
 	input.selection = elements = palloc(total * sizeof *elements);
-	target.converter = converter->array->element;
-	target.values = *values = palloc(total * sizeof **values);
-	target.nulls = *nulls = palloc(total);
+	target->values = palloc(total * sizeof *target->values);
+	target->nulls = palloc(total);
 	*owners = palloc(total * sizeof **owners);
 	total = 0;
 	for (uint32 i = 0; i < count; i++)
@@ -426,7 +451,7 @@ scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint3
 			elements[total++] = element;
 		}
 	}
-	return total == 0 || try_convert(&target, &input, 0, total) == total ? (int) total : -1;
+	return total == 0 || try_convert(target, &input, 0, total) == total ? (int) total : -1;
 }
 
 uint32

@@ -40,12 +40,14 @@ extern bool scan_column_fetch_rows(LakeScan *scan, const uint32 *rows, uint32 co
 								   bool missing_ok, Size *max_bytes, Datum *tuples);
 
 /*
- * Converts the elements of count rows of a list column, and returns their number.  Sets
- * three palloc'd arrays; *owners has the position in rows to which each belongs.  Returns
- * -1 if the column must be converted to arrays instead.
+ * Converts the elements of count rows of a list column, or that attribute of them unless member is
+ * 0, and returns their number.  Sets the converter and the palloc'd values and nulls of *target.
+ * *owners has the position in rows to which each belongs.  Returns -1 if the column must be
+ * converted to arrays instead.
  */
-extern int	scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint32 *rows,
-									   uint32 count, uint32 **owners, Datum **values, bool **nulls);
+extern int	scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, AttrNumber member,
+									   const uint32 *rows, uint32 count, uint32 **owners,
+									   ScanColumn *target);
 
 /*
  * Converts the selected rows of the reader's column number index into

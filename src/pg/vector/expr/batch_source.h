@@ -8,6 +8,8 @@
 #ifndef LAKE_BATCH_SOURCE_H
 #define LAKE_BATCH_SOURCE_H
 
+#include "access/attnum.h"
+
 #include "kernel/word.h"
 
 typedef struct BatchSource BatchSource;
@@ -62,10 +64,12 @@ struct BatchSource
 
 	/*
 	 * Like fetch, but takes apart a column of arrays without building them,
-	 * and raises errors at once.  Returns false if it cannot.  May be NULL.
+	 * and raises errors at once.  Unless member is 0, returns only that
+	 * attribute of composite elements.  Returns false if it cannot.  May be
+	 * NULL.
 	 */
-	bool		(*fetch_elements) (BatchSource *source, int column, const uint32 *rows,
-								   uint32 count, ElementList *result);
+	bool		(*fetch_elements) (BatchSource *source, int column, AttrNumber member,
+								   const uint32 *rows, uint32 count, ElementList *result);
 
 	/*
 	 * Like fetch, but returns a column of text or jsonb as its cast to a
@@ -79,11 +83,11 @@ struct BatchSource
 
 /* A negative column stands for a computed one. */
 static inline bool
-batch_source_fetch_elements(BatchSource *source, int column, const uint32 *rows, uint32 count,
-							ElementList *result)
+batch_source_fetch_elements(BatchSource *source, int column, AttrNumber member,
+							const uint32 *rows, uint32 count, ElementList *result)
 {
 	return column >= 0 && source->fetch_elements != NULL &&
-		source->fetch_elements(source, column, rows, count, result);
+		source->fetch_elements(source, column, member, rows, count, result);
 }
 
 /* Likewise. */

@@ -90,15 +90,15 @@ projection_fetch(BatchSource *source, int column, const uint32 *rows, uint32 cou
 }
 
 static bool
-projection_fetch_elements(BatchSource *source, int column, const uint32 *rows, uint32 count,
-						  ElementList *result)
+projection_fetch_elements(BatchSource *source, int column, AttrNumber member, const uint32 *rows,
+						  uint32 count, ElementList *result)
 {
 	Projection *self = (Projection *) source;
 
 	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
 	return batch_source_fetch_elements(self->input,
 									   vector_expr_column(list_nth(self->exprs, column)),
-									   rows, count, result);
+									   member, rows, count, result);
 }
 
 static bool

@@ -324,10 +324,11 @@ plan_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Ba
 }
 
 static bool
-plan_fetch_elements(BatchSource *source, int column, const uint32 *rows, uint32 count,
-					ElementList *result)
+plan_fetch_elements(BatchSource *source, int column, AttrNumber member, const uint32 *rows,
+					uint32 count, ElementList *result)
 {
-	return batch_source_fetch_elements(((PlanSource *) source)->input, column, rows, count, result);
+	return batch_source_fetch_elements(((PlanSource *) source)->input, column, member, rows, count,
+									   result);
 }
 
 static bool

@@ -117,18 +117,17 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 }
 
 static bool
-scan_source_fetch_elements(BatchSource *source, int attribute, const uint32 *rows, uint32 count,
-						   ElementList *result)
+scan_source_fetch_elements(BatchSource *source, int attribute, AttrNumber member,
+						   const uint32 *rows, uint32 count, ElementList *result)
 {
 	ScanSource *self = (ScanSource *) source;
 	LakeScan   *scan = self->scan;
 	const ScanColumn *column = scan->binding.columns;
 	const ScanColumn *end = column + scan->binding.column_count;
-	const ArrayConverter *array;
+	ScanColumn	elements = {};
 	LakeErrorContext errctx;
 	uint32	   *owners;
-	Datum	   *values;
-	bool	   *nulls;
+	Oid			type;
 	int			total;
 
 	if (unlikely(scan->binding.pending != NULL))
@@ -138,16 +137,17 @@ scan_source_fetch_elements(BatchSource *source, int attribute, const uint32 *row
 	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
 	lake_context_push(&errctx, "scanning", scan->version.title);
 	total = column == end ? -1 :
-		scan_column_fetch_elements(scan, column, rows, count, &owners, &values, &nulls);
+		scan_column_fetch_elements(scan, column, member, rows, count, &owners, &elements);
 	lake_context_pop(&errctx);
 	if (total < 0)
 		return false;
-	array = column->converter->array;
+	type = member == 0 ? column->converter->array->element_oid :
+		TupleDescAttr(column->converter->array->element->row->desc, member - 1)->atttypid;
 	*result = (ElementList) {total, owners};
-	result->elements = vector_type_column(vector_type_create(array->element_oid), values, nulls,
-										  total);
+	result->elements = vector_type_column(vector_type_create(type), elements.values,
+										  elements.nulls, total);
 	if (result->elements.generation == GENERATION_NONE)
-		result->elements.generation = array->element->generation;
+		result->elements.generation = elements.converter->generation;
 	return true;
 }
 

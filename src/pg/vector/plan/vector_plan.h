@@ -41,8 +41,7 @@ typedef enum VectorPrivate
 
 	/*
 	 * Integer: for an aggregation, whether it has GROUP BY; that can be so
-	 * even though all keys are redundant.  For an unnest, the OID of its
-	 * built-in function.
+	 * even though all keys are redundant.
 	 */
 	VECTOR_PRIVATE_MODE,
 
@@ -112,6 +111,21 @@ typedef enum JoinPrivate
 	 */
 	JOIN_PRIVATE_HAS_FEW_PROBES
 } JoinPrivate;
+
+/* The items of an unnest's custom_private, from VECTOR_PRIVATE_MODE on */
+typedef enum UnnestPrivate
+{
+	UNNEST_PRIVATE_FUNCTION = VECTOR_PRIVATE_MODE,	/* Integer: OID of the
+													 * built-in function */
+
+	/*
+	 * For each column after the input's, an integer: the attribute number of
+	 * a composite element, 0 for the whole element, or UNNEST_ORDINALITY.
+	 */
+	UNNEST_PRIVATE_OUTPUTS
+} UnnestPrivate;
+
+#define UNNEST_ORDINALITY (-1)
 
 /* The items of a write's custom_private, from VECTOR_PRIVATE_MODE on; all are Integers. */
 typedef enum WritePrivate
