@@ -1,9 +1,9 @@
 /*
  * Verifying the new constraints of a transparent table on its cold rows.
  *
- * The server verifies a constraint by scanning the heap.  Once the command has ended, a query on
- * the whole table repeats that.  The constraint is enforced for new rows by then, so none can slip
- * in.
+ * The server verifies a constraint by scanning the heap.  Once the command has ended, this module
+ * finds the new constraints, and verify_rows.c repeats their verification on the whole table.  They
+ * are enforced for new rows by then, so no violation can slip in.
  *
  * Existing keys can be violated too: by rows from a time when they covered only the heap, and by
  * another engine's commit.  The worker looks for such rows once, and lake.mirrors reports them.
@@ -12,20 +12,11 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "access/xact.h"
 #include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_trigger.h"
-#include "catalog/pg_type.h"
 #include "commands/trigger.h"
-#include "executor/executor.h"
-#include "nodes/makefuncs.h"
-#include "nodes/nodeFuncs.h"
-#include "utils/builtins.h"
-#include "utils/lsyscache.h"
-#include "utils/memutils.h"
-#include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/rls.h"
 #include "utils/snapmgr.h"
@@ -37,167 +28,14 @@
 #include "pg/mirror/tiering/empty_partition.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/cold_constraints.h"
-#include "pg/mirror/transparent/tier_union.h"
+#include "pg/mirror/transparent/verify_rows.h"
 #include "pg/util/compat.h"
-#include "pg/util/internal_query.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
-typedef struct Verification
-{
-	const Mirror *mirror;
-	Relation	source;
-	Relation	rel;			/* has the constraints */
-} Verification;
+/* ---- new constraints ---- */
 
-static bool is_verifying_reference = false;
-
-/* Returns a query for expressions on the rows of self->rel that satisfy all quals. */
-static Query *
-select_rows(const Verification *self, List *exprs, List *quals)
-{
-	if (self->rel != self->source)
-	{
-		quals = list_concat(quals, RelationGetPartitionQual(self->rel));
-		quals = map_partition_varattnos(quals, 1, self->source, self->rel);
-		exprs = map_partition_varattnos(exprs, 1, self->source, self->rel);
-	}
-	return tier_select_from_source(self->mirror, exprs, make_ands_explicit(quals));
-}
-
-/* Runs such a query as the server runs a constraint, and returns the number of rows. */
-static uint64
-run_query(const Verification *self, Query *query, RowCallback callback, void *arg)
-{
-	SavedIdentity caller = identity_reduce(self->rel->rd_rel->relowner);
-	uint64		rows;
-
-	CommandCounterIncrement();
-	PushActiveSnapshot(GetLatestSnapshot());
-	rows = internal_run(query, callback, arg);
-	PopActiveSnapshot();
-	identity_restore(&caller);
-	return rows;
-}
-
-/* ---- unique indexes ---- */
-
-/* Compares the sorted keys of an index */
-typedef struct KeyComparison
-{
-	Relation	rel;
-	Relation	index;
-	FmgrInfo	equal[INDEX_MAX_KEYS];
-	TupleTableSlot *previous;	/* NULL before the first row */
-	MemoryContext row_context;
-} KeyComparison;
-
-static bool
-equals_previous(KeyComparison *self, TupleTableSlot *row)
-{
-	const TupleTableSlot *previous = self->previous;
-
-	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(self->index); i++)
-	{
-		if (row->tts_isnull[i] || previous->tts_isnull[i])
-		{
-			if (row->tts_isnull[i] != previous->tts_isnull[i] ||
-				!self->index->rd_index->indnullsnotdistinct)
-				return false;
-		}
-		else if (!DatumGetBool(FunctionCall2Coll(&self->equal[i], self->index->rd_indcollation[i],
-												 row->tts_values[i], previous->tts_values[i])))
-			return false;
-	}
-	return true;
-}
-
-/* RowCallback: raises 23505 if a key equals the one before it.  arg is the KeyComparison. */
-static void
-compare_key(TupleTableSlot *row, void *arg)
-{
-	KeyComparison *self = arg;
-	MemoryContext caller = MemoryContextSwitchTo(self->row_context);
-
-	slot_getallattrs(row);
-	if (self->previous != NULL && equals_previous(self, row))
-	{
-		const char *name = RelationGetRelationName(self->index);
-		const char *key = BuildIndexValueDescription(self->index, row->tts_values, row->tts_isnull);
-
-		ereport(ERROR,
-				errcode(ERRCODE_UNIQUE_VIOLATION),
-				errmsg("could not create unique index \"%s\"", name),
-				key != NULL ? errdetail("Key %s is duplicated.", key) :
-				errdetail("Duplicate keys exist."),
-				errtableconstraint(self->rel, name));
-	}
-	MemoryContextSwitchTo(caller);
-	MemoryContextReset(self->row_context);
-	if (self->previous == NULL)
-		self->previous = MakeSingleTupleTableSlot(CreateTupleDescCopy(row->tts_tupleDescriptor),
-												  &TTSOpsVirtual);
-	ExecCopySlot(self->previous, row);
-}
-
-/* Returns the key columns of an index as expressions that have its collations. */
-static List *
-index_values(Relation rel, Relation index)
-{
-	List	   *expressions = RelationGetIndexExpressions(index);
-	List	   *values = NIL;
-	int			next_expression = 0;
-
-	for (int i = 0; i < IndexRelationGetNumberOfKeyAttributes(index); i++)
-	{
-		AttrNumber	attnum = index->rd_index->indkey.values[i];
-		Node	   *value;
-
-		if (attnum == InvalidAttrNumber)
-			value = list_nth(expressions, next_expression++);
-		else
-		{
-			Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
-
-			value = (Node *) makeVar(1, attnum, column->atttypid, column->atttypmod,
-									 column->attcollation, 0);
-		}
-		values = lappend(values, applyRelabelType(value, exprType(value), exprTypmod(value),
-												  index->rd_indcollation[i], COERCE_IMPLICIT_CAST,
-												  -1, false));
-	}
-	return values;
-}
-
-/* Sorts the keys of all rows as an index does, and raises 23505 if two are equal. */
-static void
-verify_index(const Verification *self, Relation index)
-{
-	Query	   *query = select_rows(self, index_values(self->rel, index),
-									RelationGetIndexPredicate(index));
-	KeyComparison comparison = {
-		.rel = self->rel,
-		.index = index,
-		.row_context = AllocSetContextCreate(CurrentMemoryContext, "key", ALLOCSET_SMALL_SIZES)
-	};
-
-	foreach_node(TargetEntry, entry, query->targetList)
-	{
-		int			i = foreach_current_index(entry);
-		Oid			type = index->rd_opcintype[i];
-		SortGroupClause *order = makeNode(SortGroupClause);
-
-		order->tleSortGroupRef = entry->ressortgroupref = i + 1;
-		order->eqop = get_opfamily_member(index->rd_opfamily[i], type, type, BTEqualStrategyNumber);
-		order->sortop = get_opfamily_member(index->rd_opfamily[i], type, type,
-											BTLessStrategyNumber);
-		query->sortClause = lappend(query->sortClause, order);
-		fmgr_info(get_opcode(order->eqop), &comparison.equal[i]);
-	}
-	(void) run_query(self, query, compare_key, &comparison);
-}
-
-/* Is an index valid, but was not under a snapshot?  Without one, it never was. */
+/* Has an index become valid since a snapshot?  If that is NULL, every valid index counts. */
 static bool
 is_new_index(Relation index, Snapshot before)
 {
@@ -208,7 +46,10 @@ is_new_index(Relation index, Snapshot before)
 		(old == NULL || !((Form_pg_index) GETSTRUCT(old))->indisvalid);
 }
 
-/* Is this a unique index that is new since a snapshot?  May skip the copy of a parent's. */
+/*
+ * Is this a unique index that has become valid since a snapshot?  skips_inherited excludes the
+ * partitions of a parent's index.
+ */
 static bool
 needs_verification(Relation index, Snapshot before, bool skips_inherited)
 {
@@ -216,7 +57,7 @@ needs_verification(Relation index, Snapshot before, bool skips_inherited)
 		!(skips_inherited && index->rd_rel->relispartition) && is_new_index(index, before);
 }
 
-/* Verifies those indexes of a table. */
+/* Verifies the indexes of a table that needs_verification() selects. */
 static void
 verify_indexes(const Verification *self, Snapshot before, bool skips_inherited)
 {
@@ -228,31 +69,6 @@ verify_indexes(const Verification *self, Snapshot before, bool skips_inherited)
 			verify_index(self, index);
 		index_close(index, AccessShareLock);
 	}
-}
-
-/* ---- other constraints ---- */
-
-static void
-verify_check(const Verification *self, HeapTuple constraint)
-{
-	const char *name = NameStr(((Form_pg_constraint) GETSTRUCT(constraint))->conname);
-	BooleanTest *is_violated = makeNode(BooleanTest);
-	bool		is_null;
-	Datum		tree = SysCacheGetAttr(CONSTROID, constraint, Anum_pg_constraint_conbin, &is_null);
-	Query	   *query;
-
-	is_violated->arg = compat_expand_virtual_columns(stringToNode(TextDatumGetCString(tree)),
-													 self->rel);
-	is_violated->booltesttype = IS_FALSE;
-	is_violated->location = -1;
-	query = select_rows(self, NIL, list_make1(is_violated));
-	tier_union_replace(query, 1, self->mirror, TIER_OLD_ROWS);
-	if (run_query(self, query, NULL, NULL) > 0)
-		ereport(ERROR,
-				errcode(ERRCODE_CHECK_VIOLATION),
-				errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row",
-					   name, RelationGetRelationName(self->rel)),
-				errtableconstraint(self->rel, name));
 }
 
 /* Returns the names of a table's NOT NULL columns as Strings, under a snapshot or as of now. */
@@ -276,70 +92,14 @@ not_null_columns(Oid relid, Snapshot snapshot)
 
 /* Verifies a partition's own NOT NULL columns, except for those that it had under a snapshot. */
 static void
-verify_not_null(const Verification *self, Snapshot before)
+verify_not_null_columns(const Verification *self, Snapshot before)
 {
 	Oid			relid = RelationGetRelid(self->rel);
 	List	   *known = list_concat(not_null_columns(get_partition_parent(relid, true), NULL),
 									before != NULL ? not_null_columns(relid, before) : NIL);
 
 	foreach_node(String, added, list_difference(not_null_columns(relid, NULL), known))
-	{
-		const char *name = strVal(added);
-		int			i = get_attnum(relid, name) - 1;
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(self->rel), i);
-		NullTest   *is_null = makeNode(NullTest);
-		Query	   *query;
-
-		is_null->arg = (Expr *) makeVar(1, i + 1, column->atttypid, column->atttypmod,
-										column->attcollation, 0);
-		is_null->nulltesttype = IS_NULL;
-		is_null->location = -1;
-		query = select_rows(self, NIL, list_make1(is_null));
-		tier_union_replace(query, 1, self->mirror, TIER_OLD_ROWS);
-		if (run_query(self, query, NULL, NULL) > 0)
-			ereport(ERROR,
-					errcode(ERRCODE_NOT_NULL_VIOLATION),
-					errmsg("column \"%s\" of relation \"%s\" contains null values",
-						   name, RelationGetRelationName(self->rel)),
-					errtablecol(self->rel, i + 1));
-	}
-}
-
-/* Runs the server's own query for a new foreign key, but on all rows of both tables. */
-static void
-verify_reference(Form_pg_constraint constraint)
-{
-	Relation	rel = table_open(constraint->conrelid, AccessShareLock);
-	Relation	referenced = table_open(constraint->confrelid, RowShareLock);
-	Trigger		trigger = {
-		.tgname = NameStr(constraint->conname),
-		.tgenabled = TRIGGER_FIRES_ON_ORIGIN,
-		.tgisinternal = true,
-		.tgconstrrelid = constraint->confrelid,
-		.tgconstrindid = constraint->conindid,
-		.tgconstraint = constraint->oid
-	};
-	volatile bool is_verified;
-
-	PG_TRY();
-	{
-		is_verifying_reference = true;
-		is_verified = RI_Initial_Check(&trigger, rel, referenced);
-	}
-	PG_FINALLY();
-	{
-		is_verifying_reference = false;
-	}
-	PG_END_TRY();
-	if (!is_verified)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot verify foreign key \"%s\" on the cold rows of table \"%s\"",
-					   trigger.tgname, RelationGetRelationName(rel)),
-				errhint("Run the command as a role that can read all rows of table \"%s\".",
-						RelationGetRelationName(referenced)));
-	table_close(referenced, NoLock);
-	table_close(rel, NoLock);
+		verify_not_null(self, strVal(added));
 }
 
 /* Returns the mirror of a transparent table or of its partition, if it may have cold rows. */
@@ -435,8 +195,8 @@ verify_existing_key(void *arg)
 }
 
 /*
- * Returns the error for rows that violate a key, or NULL.  A key is passed over if that takes
- * privileges which the user lacks, or a function which the worker must not run.
+ * Returns the error for rows that violate a key, or NULL.  Skips a key whose verification needs
+ * privileges that the user lacks, or a function that the worker must not run.
  */
 static ErrorData *
 find_violation(ExistingKey key)
@@ -477,7 +237,10 @@ find_duplicate(const Mirror *mirror)
 	return error;
 }
 
-/* Likewise, for the foreign keys from and to a source.  A policy could hide a referenced row. */
+/*
+ * Likewise, for the foreign keys from and to a source.  Skips those whose referenced rows a policy
+ * could hide.
+ */
 static ErrorData *
 find_orphan(const Mirror *mirror)
 {
@@ -553,7 +316,10 @@ cold_constraints_record_violation(Oid target, bool repeats)
 	UnregisterSnapshot(snapshot);
 }
 
-/* Verifies the constraints that one table has gained.  has_new_values covers all NOT NULLs. */
+/*
+ * Verifies the constraints that one table has gained.  With has_new_values, also verifies the NOT
+ * NULL columns that it had before.
+ */
 static void
 verify_table(const Mirror *mirror, Oid relid, Snapshot before, bool has_new_values)
 {
@@ -564,7 +330,7 @@ verify_table(const Mirror *mirror, Oid relid, Snapshot before, bool has_new_valu
 	/* The rows of an attached table can collide in the parent's indexes. */
 	verify_indexes(&self, before, before != NULL || partition_page_count(relid) == 0);
 	if (self.rel != self.source)
-		verify_not_null(&self, has_new_values ? NULL : before);
+		verify_not_null_columns(&self, has_new_values ? NULL : before);
 	foreach_ptr(HeapTupleData, row, new_constraints(relid, before))
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(row);
@@ -592,50 +358,14 @@ cold_constraints_verify(Oid relid, Snapshot before, bool has_new_values)
 		verify_table(mirror, table, before, has_new_values);
 }
 
-/* Returns an expression for each column of a table that is based on a domain, which checks it. */
-static List *
-domain_checks(Relation rel, Oid domain)
-{
-	List	   *checks = NIL;
-
-	for (int i = 0; i < RelationGetDescr(rel)->natts; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
-		Oid			type = column->atttypid;
-		Var		   *value = makeVar(1, i + 1, type, column->atttypmod, column->attcollation, 0);
-		CoerceToDomain *check = makeNode(CoerceToDomain);
-
-		while (OidIsValid(type) && type != domain)
-			type = ((Form_pg_type) GETSTRUCT(system_cached_row(TYPEOID, type)))->typbasetype;
-		if (type != domain)
-			continue;
-		check->arg = (Expr *) value;
-		check->resulttype = domain;
-		check->resulttypmod = -1;
-		check->resultcollid = column->attcollation;
-		check->location = -1;
-		checks = lappend(checks, check);
-	}
-	return checks;
-}
-
 void
 cold_constraints_verify_domain(Oid relid, Oid domain)
 {
 	Verification self = {.mirror = mirror_to_verify(relid)};
-	List	   *checks;
 
 	if (self.mirror == NULL || self.mirror->source != relid)
 		return;
 	self.source = self.rel = table_open(relid, ShareLock);
-	checks = domain_checks(self.source, domain);
-	if (checks != NIL)
-		(void) run_query(&self, select_rows(&self, checks, NIL), NULL, NULL);
+	verify_domain(&self, domain);
 	table_close(self.source, NoLock);
-}
-
-bool
-cold_constraints_are_being_verified(void)
-{
-	return is_verifying_reference;
 }

@@ -30,7 +30,4 @@ extern void cold_constraints_record_violation(Oid target, bool repeats);
 /* Verifies the constraints of a domain on the columns of a relation, if that is transparent. */
 extern void cold_constraints_verify_domain(Oid relid, Oid domain);
 
-/* Is the server's query for a new foreign key running on behalf of this module? */
-extern bool cold_constraints_are_being_verified(void);
-
 #endif							/* LAKE_COLD_CONSTRAINTS_H */

@@ -17,8 +17,8 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/transparency.h"
-#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/transparent/early_validation.h"
+#include "pg/mirror/transparent/verify_rows.h"
 #include "pg/util/internal_query.h"
 
 /* The range table of the query in RI_Initial_Check() */
@@ -41,7 +41,7 @@ is_table_with_alias(const RangeTblEntry *rte, const char *alias)
 static bool
 is_validation(const Query *query)
 {
-	return early_validation_command != NULL && !cold_constraints_are_being_verified() &&
+	return early_validation_command != NULL && !verify_reference_is_running() &&
 		list_length(query->rtable) == JOIN_ENTRY &&
 		is_table_with_alias(rt_fetch(REFERENCING_ENTRY, query->rtable), "fk") &&
 		is_table_with_alias(rt_fetch(REFERENCED_ENTRY, query->rtable), "pk") &&
