@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "catalog/namespace.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -46,8 +45,7 @@
 #include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/lock_order.h"
-#include "pg/mirror/ddl/mirror_dump.h"
-#include "pg/mirror/ddl/whole_restore.h"
+#include "pg/mirror/ddl/transparent_command.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -55,10 +53,7 @@
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/mirror/tiering/cold_columns.h"
-#include "pg/mirror/tiering/cold_truncate.h"
-#include "pg/mirror/tiering/gap_partition.h"
 #include "pg/mirror/tiering/set_tiering.h"
-#include "pg/mirror/tiering/tiering_limits.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/mirror/transparency.h"
 #include "pg/mirror/transparent/cold_constraints.h"
@@ -494,6 +489,8 @@ lake_check_permissions(COMPAT_CHECK_PERMS_PARAMETERS)
 	return true;
 }
 
+/* ---- utility commands ---- */
+
 /* The object access hook and the planner cannot tell which command calls them. */
 static pg_noinline void
 run_next_utility(UtilityCall *call, bool is_read_only_tree)
@@ -517,8 +514,6 @@ run_next_utility(UtilityCall *call, bool is_read_only_tree)
 	PG_END_TRY();
 }
 
-/* ---- utility commands ---- */
-
 static bool
 runs_our_script(const Node *statement)
 {
@@ -526,29 +521,6 @@ runs_our_script(const Node *statement)
 		return strcmp(((const CreateExtensionStmt *) statement)->extname, "lakefdw") == 0;
 	return IsA(statement, AlterExtensionStmt) &&
 		strcmp(((const AlterExtensionStmt *) statement)->extname, "lakefdw") == 0;
-}
-
-/* Runs a command, with the steps that it needs if it concerns a transparent table. */
-static void
-run_with_cold_rows(UtilityCall *call, bool is_read_only_tree)
-{
-	const Node *statement = call->statement->utilityStmt;
-	const CopyStmt *copy = IsA(statement, CopyStmt) ? (const CopyStmt *) statement : NULL;
-	List	   *gaps;
-
-	if (gap_partition_ignores(statement))
-		return;
-	gaps = gap_partitions_yield(statement, call->source);
-	if (copy != NULL)
-		dump_access_prepare_copy(call);
-	if (IsA(statement, TruncateStmt))
-		cold_truncate_prepare((const TruncateStmt *) statement);
-	run_next_utility(call, is_read_only_tree);
-	gap_partitions_replace(gaps);
-	if (IsBinaryUpgrade && IsA(statement, CreateTrigStmt))
-		mirror_guard_upgraded((const CreateTrigStmt *) statement);
-	if (copy != NULL && copy->is_from)
-		whole_restore_check(RangeVarGetRelid(copy->relation, NoLock, true));
 }
 
 static void
@@ -589,8 +561,6 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		lock_order_prepare(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, CopyStmt))
 		cold_columns_start_copy((CopyStmt *) statement->utilityStmt);
-	if (IsA(statement->utilityStmt, ReindexStmt) && transparency_is_in_use())
-		tiering_check_reindex((ReindexStmt *) statement->utilityStmt);
 	if (IsA(statement->utilityStmt, TruncateStmt))
 		before_drop_note_change(statement->utilityStmt);
 	if (IsA(statement->utilityStmt, ExplainStmt))
@@ -599,7 +569,7 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 		pin_share_with_copies();
 		io_stats_begin_statement();
 	}
-	run_with_cold_rows(&call, is_read_only_tree);
+	transparent_command_run(&call, is_read_only_tree, run_next_utility);
 	pending_check_run(batches_before);
 	if (is_set_constraints)
 		pending_check_set_constraints((ConstraintsSetStmt *) statement->utilityStmt);
