@@ -44,6 +44,7 @@ static struct
 	List	   *sources;		/* in CacheMemoryContext */
 	List	   *former;			/* others that a snapshot may see as such */
 	List	   *detached;		/* mirrors whose sources were transparent */
+	List	   *guarded;		/* the tables that have their guards */
 }			tables;
 
 static bool is_preloaded = false;
@@ -71,6 +72,7 @@ load_tables(void)
 	List	   *sources = NIL;
 	List	   *recent = NIL;
 	List	   *detached = NIL;
+	List	   *guarded = NIL;
 	uint64		invalidations;
 
 	/*
@@ -85,18 +87,24 @@ load_tables(void)
 			continue;
 		sources = mirror_transparent_sources(NULL);
 		detached = mirror_detached_transparent();
+		guarded = NIL;
+		foreach_oid(target, detached)
+			guarded = list_concat(guarded, table_guard_list(target));
 		InitNonVacuumableSnapshot(any, GlobalVisTestFor(NULL));
 		recent = mirror_transparent_sources(&any);
 	} while (invalidations != SharedInvalidMessageCounter);
 	list_free(tables.sources);
 	list_free(tables.former);
 	list_free(tables.detached);
-	tables.sources = tables.former = tables.detached = NIL;
+	list_free(tables.guarded);
+	tables.sources = tables.former = tables.detached = tables.guarded = NIL;
 	caller = MemoryContextSwitchTo(CacheMemoryContext);
 	tables.sources = list_copy(sources);
 	tables.former = list_difference_oid(recent, sources);
 	tables.detached = list_copy(detached);
+	tables.guarded = list_copy(guarded);
 	MemoryContextSwitchTo(caller);
+	list_free(guarded);
 	list_free(detached);
 	list_free(sources);
 	list_free(recent);
@@ -149,7 +157,7 @@ transparency_is_preloaded(void)
 static Oid
 detached_mirror_of(Oid relid)
 {
-	if (!transparency_is_in_use())
+	if (!transparency_is_in_use() || !list_member_oid(tables.guarded, relid))
 		return InvalidOid;
 	foreach_oid(target, list_copy(tables.detached))
 	{

@@ -171,13 +171,25 @@ table_guard_set(Oid target, const List *tables)
 	return is_changed || missing != NIL;
 }
 
+/* Does a statistics object call the guard function? */
+static bool
+calls_guard(Oid object)
+{
+	foreach_ptr(const ObjectAddress, used, object_dependencies(StatisticExtRelationId, object))
+	{
+		if (used->classId == ProcedureRelationId && used->objectId == guard_function())
+			return true;
+	}
+	return false;
+}
+
 void
 table_guard_drop_copies(Oid relid)
 {
 	foreach_ptr(const FormData_pg_statistic_ext, object,
-				dependent_statistics(ProcedureRelationId, guard_function()))
+				dependent_statistics(RelationRelationId, relid))
 	{
-		if (object->stxrelid == relid && object->stxnamespace != PG_CATALOG_NAMESPACE)
+		if (object->stxnamespace != PG_CATALOG_NAMESPACE && calls_guard(object->oid))
 			drop_guard(object);
 	}
 }
