@@ -297,5 +297,28 @@ DELETE FROM archive WHERE id = 4;
 CALL lake.refresh_mirrors('archive');
 TABLE reported;
 
+-- A key that has not been verified is not trusted: a recall of one duplicate does not hide the other.
+CREATE TABLE badges (id int, at date, tenant int UNIQUE REFERENCES tenants, PRIMARY KEY (id, at));
+INSERT INTO tenants VALUES (8, 'eight');
+INSERT INTO badges VALUES (1, '2000-01-01', 8);
+SELECT FROM lake.mirror('badges', 'transparent_keys') m, lake.set_tiering(m, 'at', '90 days');
+CALL lake.refresh_mirrors('badges');
+ALTER FOREIGN TABLE other_engine OPTIONS (SET "table" 'badges_lake');
+INSERT INTO other_engine VALUES (2, '1999-01-01', 8);
+SELECT try($$WITH b AS (DELETE FROM badges WHERE id = 1) DELETE FROM tenants WHERE id = 8 RETURNING id$$);
+BEGIN;
+DELETE FROM badges WHERE id = 1;
+SELECT try('DELETE FROM tenants WHERE id = 8 RETURNING id');
+ROLLBACK;
+
+-- Nor is one that the worker cannot verify.
+DELETE FROM badges_lake WHERE id = 2;
+CREATE FUNCTION last_digit(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN n % 10; END';
+CREATE UNIQUE INDEX ON badges (at, last_digit(id));
+INSERT INTO other_engine VALUES (11, '2000-01-01', NULL);
+CALL lake.refresh_mirrors('badges');
+SELECT id FROM badges WHERE at = '2000-01-01' AND last_digit(id) = 1 ORDER BY id;
+SELECT try($$INSERT INTO badges VALUES (21, '2000-01-01', NULL) RETURNING id$$);
+
 DROP SCHEMA transparent_keys, transparent_keys_twin CASCADE;
 DROP ROLE regress_transparent_keys;

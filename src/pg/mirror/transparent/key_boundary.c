@@ -28,6 +28,7 @@
 #include "utils/typcache.h"
 
 #include "pg/mirror/cold/cold_keys.h"
+#include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/cold/key_summary.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/tiering/write_statement.h"
@@ -37,6 +38,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_key_boundary);
@@ -350,7 +352,7 @@ has_recalled_row(Relation table, Relation index, const ColdKey *key, const KeyVa
 }
 
 /*
- * Has this transaction recalled the row with a unique key?  No old row has that key then.
+ * Has this transaction recalled the row with a unique key?  No cold row should have it then.
  *
  * For each deleted or changed key that a foreign key refers to, the server looks for another row
  * with it.  The summary still has the keys of recalled rows, so each would be sought in the lake.
@@ -425,7 +427,12 @@ may_be_old(FunctionCallInfo fcinfo, const Mirror *mirror)
 	 * Only the queries of foreign keys are known to see all that the
 	 * transaction has done.
 	 */
-	return !InNoForceRLSOperation() || !was_recalled(mirror, key, &values, types);
+	if (!InNoForceRLSOperation() || !was_recalled(mirror, key, &values, types))
+		return true;
+
+	/* Another old row can have the key, unless the worker has found none. */
+	return !summary.is_trusted ||
+		!strings_equal(cold_version_violation(mirror->target, summary.snapshot), "");
 }
 
 /* Returns the boundary for a query that looks for a key, under its snapshot. */
