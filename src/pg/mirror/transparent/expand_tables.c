@@ -114,6 +114,7 @@ static void
 expand_query(ExpandWalk *walk, Query *query)
 {
 	int			own_tables = 0;
+	bool		returns_ctid = false;
 
 	check_stack_depth();
 	walk->outer = lappend(walk->outer, query);
@@ -130,13 +131,13 @@ expand_query(ExpandWalk *walk, Query *query)
 	walk->tables += own_tables;
 	if (own_tables > 0)
 	{
-		lock_rows_chosen_by_ctid(query, walk->outer);
+		returns_ctid = lock_rows_chosen_by_ctid(query, walk->outer);
 		source_limit_add_cutoff(query);
 		replace_read_tables(query);
 	}
 	upsert_recall_add(query);
 	if (walk->tables > 0)
-		walk->result.has_checks |= write_checks_add(query, walk->outer);
+		walk->result.has_checks |= write_checks_add(query, walk->outer, returns_ctid);
 }
 
 /* Tree walker: calls expand_query() for each Query.  arg is an ExpandWalk. */

@@ -39,8 +39,7 @@ typedef struct Surroundings
 {
 	bool		may_read_ctes;	/* can they be evaluated before the statement? */
 	bool		has_effects;	/* has one of them any? */
-	bool		may_follow_limit;	/* EvalPlanQual would run an uncounted
-									 * copy */
+	bool		may_follow_limit;	/* does LIMIT bound the rows it needs? */
 } Surroundings;
 
 typedef struct Check
@@ -532,7 +531,7 @@ level_rechecks_rows(const Query *query)
 }
 
 bool
-write_checks_add(Query *query, const List *outer)
+write_checks_add(Query *query, const List *outer, bool returns_ctid)
 {
 	bool		is_inherited = query->commandType == CMD_SELECT && !query->hasForUpdate;
 	int			count = is_inherited ? 0 : list_length(written_tables(query));
@@ -542,8 +541,14 @@ write_checks_add(Query *query, const List *outer)
 		return count > 0;
 	share_subqueries(query);
 	share_ctes(lcons(query, list_copy(outer)), &around);
+
+	/*
+	 * After a concurrent update, an enclosing level can run the subquery
+	 * again, and reach rows beyond its LIMIT.  That does not matter if it
+	 * only looks for the ctid of the updated row, which is hot.
+	 */
 	foreach_node(Query, level, outer)
-		around.may_follow_limit &= !level_rechecks_rows(level);
+		around.may_follow_limit &= returns_ctid || !level_rechecks_rows(level);
 	for (int i = 0; i < count; i++)
 	{
 		Check		check = begin_check(query, i, around);

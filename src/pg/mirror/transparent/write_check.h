@@ -9,8 +9,9 @@
 /*
  * Adds a check for each transparent table that one query level changes or locks, and returns
  * whether there is any.  The tables that it only reads, and those of its subqueries, must have been
- * replaced.  outer lists the enclosing Querys.
+ * replaced.  outer lists the enclosing Querys.  returns_ctid says that the query's locking clause
+ * comes from lock_rows_chosen_by_ctid().
  */
-extern bool write_checks_add(Query *query, const List *outer);
+extern bool write_checks_add(Query *query, const List *outer, bool returns_ctid);
 
 #endif							/* LAKE_WRITE_CHECK_H */

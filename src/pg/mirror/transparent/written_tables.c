@@ -77,11 +77,11 @@ returns_ctid(const Query *query, Index rtindex)
 	return false;
 }
 
-void
+bool
 lock_rows_chosen_by_ctid(Query *query, const List *outer)
 {
 	if (!accepts_locking_clause(query))
-		return;
+		return false;
 	foreach_ptr(const RangeTblRef, item, query->jointree->fromlist)
 	{
 		const RangeTblEntry *rte;
@@ -92,6 +92,7 @@ lock_rows_chosen_by_ctid(Query *query, const List *outer)
 		if (tier_union_mirror(rte) != NULL && is_target(outer, rte->relid))
 			applyLockingClause(query, item->rtindex, LCS_FORKEYSHARE, LockWaitBlock, false);
 	}
+	return query->rowMarks != NIL;
 }
 
 Query *

@@ -22,9 +22,10 @@ extern List *written_tables(Query *query);
 /*
  * Gives a subquery FOR KEY SHARE if it returns the ctid of a transparent table that an enclosing
  * level changes, as in "DELETE ... WHERE ctid IN (SELECT ctid ... LIMIT 1000)".  That recalls its
- * cold rows, which would otherwise have no ctid.  outer lists the enclosing Querys.
+ * cold rows, which would otherwise have no ctid.  outer lists the enclosing Querys.  Returns
+ * whether it has added a clause.
  */
-extern void lock_rows_chosen_by_ctid(Query *query, const List *outer);
+extern bool lock_rows_chosen_by_ctid(Query *query, const List *outer);
 
 /* Returns the subquery of an entry if it only inherits a locking clause, or else NULL. */
 extern Query *covered_subquery(const RangeTblEntry *rte);
