@@ -187,7 +187,10 @@ use_leaf(HotTable *table, Oid relid)
 	ResetPerTupleExprContext(table->estate);
 }
 
-/* Error context callback: explains why a cold row needs a partition.  arg is the Mirror. */
+/*
+ * Error context callback: explains why a cold row needs a partition.  arg is the Mirror.  A row can
+ * lack one if no gap partition can be created for it, as with list partitioning.
+ */
 static void
 explain_missing_partition(void *arg)
 {

@@ -48,7 +48,10 @@ is_validation(const Query *query)
 		rt_fetch(JOIN_ENTRY, query->rtable)->jointype == JOIN_LEFT;
 }
 
-/* Is the running command restoring a mirror's source, or possibly changing its columns? */
+/*
+ * Might a mirror be unreadable during the running command?  It is if the command restores its
+ * source, and can be if it changes the source's columns.
+ */
 static bool
 is_unready(const Mirror *mirror)
 {

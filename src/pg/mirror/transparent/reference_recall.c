@@ -186,7 +186,7 @@ watch_indexes(Oid relid)
 	table_close(rel, NoLock);
 }
 
-/* The check makes up an entry without a name, which no query has. */
+/* The server's check is recognized by its range table entry, which unlike a query's has no name. */
 void
 reference_recall_prepare(const List *range_table)
 {

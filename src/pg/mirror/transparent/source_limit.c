@@ -194,7 +194,10 @@ boundary_call(PlannerInfo *root, const AppendRelInfo *half)
 	return (FuncExpr *) get_rightop(condition);
 }
 
-/* A subquery in each half's boundary would find the cutoff two more times, so this comes later. */
+/*
+ * This runs during planning, when the cutoff has become a parameter.  Before that, each half's
+ * boundary would need its own copy of the subquery.
+ */
 void
 source_limit_share_cutoff(PlannerInfo *root, const RelOptInfo *rel)
 {
