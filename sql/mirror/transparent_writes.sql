@@ -24,6 +24,8 @@ SELECT recalled(statement), statement FROM unnest(ARRAY[
   'WITH RECURSIVE r (id) AS (SELECT 1 UNION SELECT id + 1 FROM r WHERE id < 21) UPDATE events SET amount = 0 WHERE id IN (TABLE r)',
   'SELECT FROM events ORDER BY id DESC LIMIT 2 OFFSET 1 FOR UPDATE SKIP LOCKED',
   'SELECT FROM events LIMIT 0 FOR UPDATE',
+  'UPDATE events SET amount = 0 WHERE ctid IN (SELECT ctid FROM events WHERE id > 20 LIMIT 3)',
+  'UPDATE events SET amount = 0 WHERE ctid = ANY (ARRAY(SELECT ctid FROM events ORDER BY id DESC LIMIT 2 OFFSET 2))',
   'EXPLAIN UPDATE events SET amount = 0']) statement;
 
 -- A recall is no change.  The row keeps its values, is returned once, and is evicted again.
@@ -37,6 +39,13 @@ SELECT same('TABLE ONLY events'), same('TABLE events'), * FROM lake.tier_counts(
 CALL lake.refresh_mirrors('events');
 SELECT same('TABLE events'), *, (SELECT count(*) - :snapshots FROM lake.snapshots('events_lake'))
 FROM lake.tier_counts('events');
+
+-- A cleanup job that chooses its batches by ctid deletes full batches, and in the end all rows.
+BEGIN;
+SET LOCAL lakefdw.max_recalled_rows = 15;
+\set batch 'WITH d AS (DELETE FROM events WHERE ctid IN (SELECT ctid FROM events LIMIT 15) RETURNING id) SELECT count(*) FROM d;'
+:batch :batch :batch :batch
+ROLLBACK;
 
 -- The number of rows is limited.
 SET lakefdw.max_recalled_rows = 19;
@@ -246,7 +255,56 @@ CREATE FOREIGN TABLE other_engine (id int, n int) SERVER transparent_writes OPTI
 DELETE FROM other_engine WHERE id = 2;
 UPDATE other_engine SET n = 7;
 CALL lake.refresh_mirrors('shared');
-SELECT id, shared.n, other_engine.n FROM shared FULL JOIN other_engine USING (id) ORDER BY id;
+\set both 'SELECT id, shared.n, other_engine.n FROM shared FULL JOIN other_engine USING (id) ORDER BY id;'
+:both
+
+-- While rows are stale, one that differs may have changed on either side, so the user must choose.
+\set VERBOSITY terse
+ALTER TABLE shared ADD gone int DEFAULT 1, ADD gone_too int DEFAULT 1;
+CALL lake.refresh_mirrors('shared');
+SELECT FROM shared WHERE id = 3 FOR KEY SHARE;
+UPDATE other_engine SET n = 8 WHERE id = 3;
+ALTER TABLE shared DROP gone;
+CALL lake.refresh_mirrors('shared');
+UPDATE shared SET n = 8 WHERE id = 3;
+CALL lake.refresh_mirrors('shared');
+:both
+
+-- A change of other rows is no conflict.
+SELECT FROM shared WHERE id = 3 FOR KEY SHARE;
+UPDATE other_engine SET n = 9 WHERE id = 4;
+ALTER TABLE shared DROP gone_too;
+CALL lake.refresh_mirrors('shared');
+:both
+
+-- The user must also choose once the snapshots since the last refresh have expired.
+SELECT FROM shared FOR KEY SHARE;
+DELETE FROM other_engine WHERE id = 5;
+SELECT FROM lake.expire_snapshots('shared_lake', older_than => clock_timestamp(), retain_last => 1);
+CALL lake.refresh_mirrors('shared');
+DELETE FROM shared WHERE id = 5;
+CALL lake.refresh_mirrors('shared');
+:both
+
+-- A conversion would copy the recalled rows, so it needs a refresh first.
+SELECT FROM shared FOR KEY SHARE;
+UPDATE other_engine SET n = 10 WHERE id = 3;
+ALTER TABLE shared ALTER n TYPE int USING n + 100;
+CALL lake.refresh_mirrors('shared');
+ALTER TABLE shared ALTER n TYPE int USING n + 100;
+SELECT id, n FROM shared ORDER BY id;
+
+-- The old rows of an attached source need not be in the lake.
+CREATE TABLE archive (id int PRIMARY KEY, at date);
+SELECT FROM lake.mirror('archive', 'transparent_writes');
+CALL lake.refresh_mirrors('archive');
+SELECT FROM lake.drop_mirror('archive');
+INSERT INTO archive VALUES (1, '2000-01-01');
+INSERT INTO archive_lake VALUES (2, '2000-01-01');
+SELECT FROM lake.attach_mirror('archive', 'archive_lake', 'at', '2001-01-01', transparent => true);
+CALL lake.refresh_mirrors('archive');
+SELECT id FROM lake.at(NULL::archive_lake, ref => 'main') ORDER BY id;
+\set VERBOSITY default
 
 -- keep_lake reaches a row that has been recalled, although there is no keep_local.
 SELECT FROM events WHERE id = 38 FOR UPDATE;

@@ -226,6 +226,28 @@ sql(untier('log') . 'TRUNCATE log; ALTER SUBSCRIPTION log SET PUBLICATION log');
 await_copy();
 is(sql($dates), publisher('TABLE log ORDER BY 1'), 'until the hint is followed');
 
+# ---- recalled rows of a transparent table ----
+
+my $orders = 'CREATE TABLE orders (id int PRIMARY KEY, at date, n int);';
+my $refresh = "CALL lake.refresh_mirrors('orders');";
+publisher("$orders CREATE PUBLICATION orders FOR TABLE orders");
+sql("$orders INSERT INTO orders SELECT i, current_date - i * 100, 0 FROM generate_series(1, 3) i;
+	SELECT lake.mirror('orders'), lake.set_tiering('orders', 'at', '30 days'); $refresh
+	SELECT lake.set_tiering('orders', reset => '{keep_local}');
+	CREATE FOREIGN TABLE engine (id int, n int) SERVER lake OPTIONS (\"table\" 'orders_lake');" .
+	"$SUBSCRIBE orders WITH (copy_data = false)" =~ s/SUBSCRIPTION s/SUBSCRIPTION orders/r);
+publisher('INSERT INTO orders VALUES (4, current_date - 50, 0)');
+await('SELECT count(*) = 4 FROM orders');
+sql("$refresh SELECT FROM orders FOR KEY SHARE; UPDATE engine SET n = 1 WHERE id = 1");
+like(messages($refresh), qr/55000: .*could undo another engine's change.*\(id, at\)=\(1,.*HINT.*update it/s,
+	"a recalled row does not undo another engine's change");
+sql("UPDATE orders SET n = 1 WHERE id = 1; $refresh
+	SELECT lake.set_tiering('orders', keep_lake => '150 days'); $refresh");
+publisher('UPDATE orders SET n = 4');
+await('SELECT n = 4 FROM orders WHERE id = 4');
+is(sql("$refresh SELECT id, n FROM engine ORDER BY id"), "1|1\n4|4",
+	'nor escape keep_lake, while a late row still gets its changes');
+
 $origin->stop;
 shows($FAILING, 'an unreachable publisher');
 

@@ -20,6 +20,7 @@
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "storage/predicate.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -34,6 +35,7 @@
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/stale_rows.h"
 #include "pg/mirror/transparency.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
@@ -340,49 +342,76 @@ cold_rows_are_current(const QueryDesc *query)
 	return true;
 }
 
-/* ---- the heap's copies of old rows, after another engine's commit ---- */
+/* ---- the source's old rows, after another engine's commit ---- */
 
 /* Does a subscription feed the source?  Its rows must then stay, to receive their changes. */
 static bool
 is_subscribed(const Mirror *mirror)
 {
-	List	   *tables = mirror_source_tables(mirror->source, AccessShareLock);
-	SysScanDesc scan = system_scan_all(SubscriptionRelRelationId, NULL);
 	bool		is_found = false;
-	HeapTuple	row;
 
-	while ((row = system_next(scan)) != NULL)
-		is_found |= list_member_oid(tables, ((Form_pg_subscription_rel) GETSTRUCT(row))->srrelid);
+	foreach_oid(relid, mirror_source_tables(mirror->source, AccessShareLock))
+	{
+		SysScanDesc scan = system_scan(SubscriptionRelRelationId,
+									   SubscriptionRelSrrelidSrsubidIndexId,
+									   Anum_pg_subscription_rel_srrelid, relid, NULL);
+
+		while (system_next(scan) != NULL)
+			is_found = true;
+	}
 	return is_found;
 }
 
-/* May rows have changed without being queued? */
-static bool
-has_stale_rows(const MirrorState *state)
+/* Returns a query for those of some rows of the source that are old and not queued. */
+static char *
+unqueued_rows_sql(QueryScope *scope, const Mirror *mirror, const Boundary *boundary,
+				  const char *rows)
 {
-	foreach_ptr(const StaleRows, rows, state->stale)
-	{
-		if (rows->kind != MIRROR_NO_ROWS)
-			return true;
-	}
-	return false;
+	return psprintf("SELECT * FROM (%s WHERE %s) s WHERE NOT EXISTS (SELECT FROM %s q WHERE %s)",
+					rows, boundary_sql(boundary, "<", boundary->value),
+					mirror_table_sql(scope, mirror->queue), mirror_same_key_sql(scope, mirror));
 }
 
-/* Returns a query for the tableoid and ctid of the rows below the boundary that are not queued. */
-static Query *
-select_unchanged_rows(const Mirror *mirror, const Boundary *boundary)
+/* RowCallback: raises 55000 for a row, whose only column is its key.  arg is the Mirror. */
+static void
+report_conflict(TupleTableSlot *row, void *arg)
+{
+	const Mirror *mirror = arg;
+
+	slot_getallattrs(row);
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("refresh of mirror \"%s\" could undo another engine's change",
+				   get_rel_name(mirror->target)),
+			errdetail("The lake table lacks the source's version of old row (%s)=%s.",
+					  mirror_column_list_sql(mirror_columns(mirror->queue)),
+					  TextDatumGetCString(row->tts_values[0])),
+			errhint("Delete each such row from table %s, or update it with the values that it should have.",
+					ddl_quoted_name(mirror->source)));
+}
+
+/* Raises 55000 if an old row of the source is not queued, and differs from the lake table. */
+static void
+check_old_rows(const Mirror *mirror, const Boundary *boundary)
 {
 	QueryScope	scope = {0};
-	List	   *columns = list_concat(list_make2(makeString("tableoid"), makeString("ctid")),
-									  mirror_columns(mirror->queue));
-	const char *sql = psprintf("SELECT s.tableoid, s.ctid FROM (%s WHERE %s) s"
-							   " WHERE NOT EXISTS (SELECT FROM %s q WHERE %s)",
-							   mirror_rows_sql(&scope, mirror->source, columns),
-							   boundary_sql(boundary, "<", boundary->value),
-							   mirror_table_sql(&scope, mirror->queue),
-							   mirror_same_key_sql(&scope, mirror));
+	List	   *columns = mirror_columns(mirror->source);
+	const char *local = unqueued_rows_sql(&scope, mirror, boundary,
+										  mirror_source_rows_sql(&scope, mirror, columns));
+	const char *same_key = mirror_same_key_sql(&scope, mirror);
 
-	return internal_select(&scope, sql, list_make2_oid(OIDOID, TIDOID));
+	/* Select the lake's rows by key first, so that few need to be formatted. */
+	const char *lake = psprintf("SELECT * FROM (%s) s WHERE EXISTS (SELECT FROM (%s) q WHERE %s)",
+								boundary_rows_sql(&scope, mirror->target, columns, boundary),
+								local, same_key);
+	const char *sql = psprintf("SELECT ROW(%s)::text FROM (%s) s WHERE NOT EXISTS"
+							   " (SELECT FROM (%s) q"
+							   " WHERE %s AND ROW(s.*)::text = ROW(q.*)::text COLLATE \"C\")",
+							   mirror_column_list_sql(mirror_columns(mirror->queue)), local, lake,
+							   same_key);
+
+	(void) mirror_run_query(mirror, internal_select(&scope, sql, list_make1_oid(TEXTOID)),
+							report_conflict, unconstify(Mirror *, mirror));
 }
 
 typedef struct Removal
@@ -391,7 +420,7 @@ typedef struct Removal
 	bool		has_begun;
 } Removal;
 
-/* RowCallback: deletes a row of that query.  arg is the Removal. */
+/* RowCallback: evicts the row with a tableoid and a ctid.  arg is the Removal. */
 static void
 evict_row(TupleTableSlot *row, void *arg)
 {
@@ -413,19 +442,35 @@ evict_row(TupleTableSlot *row, void *arg)
 	table_close(rel, NoLock);
 }
 
+/* Evicts the old rows of the source that are not queued, and returns whether there were any. */
+static bool
+evict_old_rows(const Mirror *mirror, const Boundary *boundary)
+{
+	QueryScope	scope = {0};
+	Removal		removal = {mirror};
+	List	   *columns = list_concat(list_make2(makeString("tableoid"), makeString("ctid")),
+									  mirror_columns(mirror->queue));
+	const char *sql = psprintf("SELECT s.tableoid, s.ctid FROM (%s) s",
+							   unqueued_rows_sql(&scope, mirror, boundary,
+												 mirror_rows_sql(&scope, mirror->source, columns)));
+
+	return mirror_run_query(mirror, internal_select(&scope, sql, list_make2_oid(OIDOID, TIDOID)),
+							evict_row, &removal) > 0;
+}
+
 /*
- * The refresh after such a commit copies all rows of the source again.  A row that a statement has
- * only locked would then undo the engine's change.  Evicting it leaves the lake's version, if any.
+ * The refresh is about to copy all rows of the source again, so a row that a statement has only
+ * locked would undo the engine's change.  Evicting the row leaves the lake's version, if any.  But
+ * if rows are stale or the history has expired, the source may have the only copy of a change.
  */
 void
-cold_rows_evict_copies(const Mirror *mirror)
+cold_rows_keep_changes(const Mirror *mirror, VersionMatch match)
 {
-	Removal		removal = {mirror};
 	MirrorState state;
 	Boundary	boundary;
 
-	if (!mirror_is_transparent(mirror) || mirror->phase != MIRROR_TIERED || !mirror->has_key ||
-		!mirror_has_cold_rows(mirror) || is_subscribed(mirror))
+	if ((match != VERSION_CHANGED && match != VERSION_EXPIRED) || !mirror_is_transparent(mirror) ||
+		mirror->phase != MIRROR_TIERED || !mirror->has_key || !mirror_has_cold_rows(mirror))
 		return;
 
 	/* The snapshot must see every recall of a former version. */
@@ -433,13 +478,13 @@ cold_rows_evict_copies(const Mirror *mirror)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	boundary = boundary_of(mirror, &state);
-	if (!has_stale_rows(&state))
-		(void) mirror_run_query(mirror, select_unchanged_rows(mirror, &boundary), evict_row,
-								&removal);
+	if (match == VERSION_EXPIRED || stale_rows_sql(&(QueryScope) {0}, mirror, &state) != NULL ||
+		is_subscribed(mirror))
+		check_old_rows(mirror, &boundary);
+	else if (evict_old_rows(mirror, &boundary))
+	{
+		state.tiering.refresh = state.refresh;
+		mirror_state_set_tiering(mirror->target, &state.tiering);
+	}
 	PopActiveSnapshot();
-	if (!removal.has_begun)
-		return;
-	state.tiering.refresh = state.refresh;
-	mirror_state_set_tiering(mirror->target, &state.tiering);
-	CommandCounterIncrement();
 }

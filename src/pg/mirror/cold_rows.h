@@ -6,7 +6,7 @@
 
 #include "executor/execdesc.h"
 
-#include "pg/mirror/mirror.h"
+#include "pg/mirror/mirror_state.h"
 #include "pg/pending/open_relation.h"
 #include "pg/util/internal_query.h"
 
@@ -64,10 +64,12 @@ extern void cold_rows_check_change(const Mirror *mirror, const List *updated);
 extern bool cold_rows_are_current(const QueryDesc *query);
 
 /*
- * Evicts the rows of a transparent table that are below the boundary, and have not changed since
- * the last refresh, from which the lake table must descend.  The caller must exclude refreshes.
- * Waits for open recalls, and raises 55P03 if one of the rows is in use.
+ * Keeps a refresh from undoing another engine's changes to the old rows of a transparent table, if
+ * "match" says that there may be any.  Evicts the old rows that are not queued.  If they must stay
+ * in the source, raises 55000 for one that differs from the lake table instead.
+ *
+ * The caller must be that refresh.  Waits for open recalls, and raises 55P03 if a row is in use.
  */
-extern void cold_rows_evict_copies(const Mirror *mirror);
+extern void cold_rows_keep_changes(const Mirror *mirror, VersionMatch match);
 
 #endif							/* LAKE_COLD_ROWS_H */

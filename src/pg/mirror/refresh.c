@@ -156,8 +156,7 @@ restore_version(Refresh *refresh)
 	mirror_writer_claim(mirror, relation);
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
-	if (version.match == VERSION_CHANGED)
-		cold_rows_evict_copies(mirror);
+	cold_rows_keep_changes(mirror, version.match);
 
 	/*
 	 * A branch cannot return to the empty table.  Nor do we roll back the

@@ -34,6 +34,7 @@
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
@@ -557,6 +558,10 @@ lakefdw_attach_mirror(PG_FUNCTION_ARGS)
 	mirror_writer_claim(mirror, history_open(mirror->target, InvalidOid));
 	PopActiveSnapshot();
 	identity_restore(&caller);
+
+	/* The lake may lack old rows, although no other engine has deleted them. */
+	if (mirror->is_transparent)
+		mirror_queue_old_rows(mirror, mirror->source);
 	gap_partitions_fill(mirror->target, GAP_WITH_ROWS);
 	worker_schedule_add_at_commit();
 	PG_RETURN_VOID();

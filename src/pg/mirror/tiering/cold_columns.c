@@ -60,6 +60,16 @@ refuse_in_copy(const Mirror *mirror)
 			errhint("In a test copy, call lake.drop_mirror() to alter only the source.  If the original database is no longer in use, call lake.claim_catalog()."));
 }
 
+[[noreturn]] static void
+refuse_until_refresh(const Mirror *mirror)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
+			errdetail("Its lake table does not match its last refresh."),
+			errhint("Call lake.refresh_mirrors(), and retry the transaction."));
+}
+
 /*
  * Gives the lake table the foreign table's present columns, and then calls function(arg) as the
  * mirror's owner and writer.  Raises 55000 in a copy of the database, or if the lake table does not
@@ -88,12 +98,7 @@ change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 	 * change.
 	 */
 	if (!refresh_is_latest(mirror, &state))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change the cold rows of mirror \"%s\"",
-					   get_rel_name(mirror->target)),
-				errdetail("Its lake table does not match its last refresh."),
-				errhint("Call lake.refresh_mirrors(), and retry the transaction."));
+		refuse_until_refresh(mirror);
 	(void) mirror_evolve(mirror);
 	ddl_push_snapshot();
 	cold_rows_change(mirror, function, arg);
@@ -169,7 +174,7 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts)
 {
 	Boundary	boundary = mirror_latest_boundary(mirror);
 	TimeSpan	old = {DT_NOBEGIN, boundary.value};
-	bool		is_needed;
+	bool		has_old_rows;
 
 	/*
 	 * Reject a damaged key.  What is left of it would match other cold rows.
@@ -180,12 +185,21 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool converts)
 		mirror_queue_old_rows(mirror, mirror->source);
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
-	is_needed = converts ||
-		(mirror->has_key && mirror_queue_has_span(mirror, &boundary, old, GetActiveSnapshot()));
+	has_old_rows = mirror->has_key &&
+		mirror_queue_has_span(mirror, &boundary, old, GetActiveSnapshot());
+
+	/* A recalled row is queued now, and would undo another engine's change. */
+	if (has_old_rows && mirror->is_transparent && mirror_may_write(mirror))
+	{
+		MirrorState state = mirror_state_read(mirror->target, NULL);
+
+		if (refresh_find_version(mirror, &state).match != VERSION_MATCHES)
+			refuse_until_refresh(mirror);
+	}
 	PopActiveSnapshot();
-	if (is_needed)
+	if (converts || has_old_rows)
 		change_lake(mirror, delete_hot_rows, unconstify(Mirror *, mirror));
-	return is_needed;
+	return converts || has_old_rows;
 }
 
 void

@@ -436,10 +436,13 @@ row_limit(const List *partitions, Timestamp cutoff, bool awaits_drops)
 }
 
 /*
- * Returns a limit of eviction, raised for the rows that must leave whatever keep_local says.  Other
- * engines see a late row without a key only once it has been evicted; see boundary.c.  A row that a
- * statement has recalled must not escape keep_lake.  On a subscriber such rows must stay
- * nevertheless, or they would miss the publisher's changes.
+ * Returns a limit of eviction, raised for the rows that must leave whatever keep_local says.
+ *
+ * Other engines see a late row without a key only once it has been evicted; see boundary.c.  On a
+ * subscriber it must stay nevertheless, or it would miss the publisher's changes.
+ *
+ * An old row of a transparent table must not escape keep_lake by being recalled.  That also applies
+ * on a subscriber, since the row is about to be deleted and needs no further changes.
  */
 static Timestamp
 with_late_rows(const Mirror *mirror, Timestamp limit)
@@ -450,7 +453,7 @@ with_late_rows(const Mirror *mirror, Timestamp limit)
 
 	if ((mirror->has_key && !expires_recalled_rows) || !mirror_has_cold_rows(mirror))
 		return limit;
-	if (subscription_feed(mirror->source).state != FEED_NONE)
+	if (!mirror->has_key && subscription_feed(mirror->source).state != FEED_NONE)
 		return limit;
 	boundary = mirror_latest_boundary(mirror);
 	if (boundary.value == DT_NOEND)
