@@ -24,7 +24,7 @@ RULES = [
          # write, and DDL for which the server has loaded the key.
          ["relation/trusted_constraint.c", "planner/hooks/member_placeholders.c",
           "planner/hooks/indexed_members.c", "mirror/tiering/hot_table.c",
-          "mirror/transparent/cold_constraints.c"],
+          "mirror/transparent/verify_rows.c"],
          "loading a partition key runs its owner's code; use trusted_partition_qual()",
          "key = RelationGetPartitionKey(rel);"),
     Rule(r"DomainHasConstraints", [],

@@ -23,7 +23,7 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/transparency.h"
-#include "pg/mirror/transparent/dump_locks.h"
+#include "pg/mirror/transparent/dump_access.h"
 #include "pg/mirror/transparent/tier_union.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -51,7 +51,7 @@ whole_restore_count(const Mirror *mirror, int64 *rows)
 {
 	RowCount	count = {mirror};
 
-	dump_locks_acquire(mirror->source);
+	dump_access_lock(mirror->source);
 
 	/* Without our hooks, the dump's COPY may have read only the heap. */
 	if (!mirror_is_transparent(mirror) || !transparency_is_preloaded() ||

@@ -1,8 +1,8 @@
 /*
  * The blocks of transparent tables in which this transaction has found or inserted old rows.
  *
- * A deleted row is queued only when its AFTER trigger fires.  Until then, a scan of the mirror would
- * take the lake's copy for a cold row.  So it looks for deleted rows in these blocks.
+ * A deleted row is queued only when its AFTER trigger fires.  Until then, a scan of the mirror
+ * would take the lake's copy for a cold row.  So it looks for deleted rows in these blocks.
  */
 #include "postgres.h"
 

@@ -7,6 +7,12 @@
 #include "pg/util/ddl_command.h"
 
 /*
+ * In a dump, locks the transparent table that a relation belongs to, if any, and its partitions.
+ * Raises 55P03 if that takes several seconds.
+ */
+extern void dump_access_lock(Oid relid);
+
+/*
  * If the call is a COPY TO of a transparent table or partition, replaces the table by a query.
  * Raises 55000 for a COPY of a table whose mirror is detached.
  */
