@@ -17,8 +17,8 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/transparency.h"
-#include "pg/mirror/transparent/cold_constraints.h"
 #include "pg/mirror/transparent/early_validation.h"
+#include "pg/mirror/transparent/verify_rows.h"
 #include "pg/util/internal_query.h"
 
 /* The range table of the query in RI_Initial_Check() */
@@ -41,14 +41,17 @@ is_table_with_alias(const RangeTblEntry *rte, const char *alias)
 static bool
 is_validation(const Query *query)
 {
-	return early_validation_command != NULL && !cold_constraints_are_being_verified() &&
+	return early_validation_command != NULL && !verify_reference_is_running() &&
 		list_length(query->rtable) == JOIN_ENTRY &&
 		is_table_with_alias(rt_fetch(REFERENCING_ENTRY, query->rtable), "fk") &&
 		is_table_with_alias(rt_fetch(REFERENCED_ENTRY, query->rtable), "pk") &&
 		rt_fetch(JOIN_ENTRY, query->rtable)->jointype == JOIN_LEFT;
 }
 
-/* Is the running command restoring a mirror's source, or possibly changing its columns? */
+/*
+ * Might a mirror be unreadable during the running command?  It is if the command restores its
+ * source, and can be if it changes the source's columns.
+ */
 static bool
 is_unready(const Mirror *mirror)
 {
