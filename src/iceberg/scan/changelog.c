@@ -8,7 +8,8 @@
  *
  * If the delete manifests differ, rows may have changed in data files that
  * both snapshots share.  In that case we must also plan the shared manifests,
- * but only for the partitions of those delete files.
+ * but only for the data files that those delete files name.  If one of them
+ * names none, as with equality deletes, we plan their partitions.
  */
 #include <stdckdint.h>
 #include <string.h>
@@ -45,9 +46,13 @@ typedef struct Comparison
 	const LakeTable *table;
 	ObjectStore *store;
 	const Predicate *predicate;
-	ManifestMemo *memo;			/* or NULL */
+	ManifestMemo *memo;
 	bool		needs_all;		/* must all manifests be planned in full? */
-	LAKE_ARRAY(FilePartition) partitions;	/* whose deletes may differ */
+
+	/* Where the deletes may differ */
+	LAKE_ARRAY(FilePartition) partitions;
+	PathSet		paths;
+	bool		has_broad_deletes;	/* also in files that are not in paths? */
 } Comparison;
 
 static void
@@ -84,26 +89,38 @@ has_mislabeled_deletes(const Side *side)
 	return true;
 }
 
-/* Notes the partitions of a delete manifest that only one side lists. */
-static void
-add_partitions(Comparison *comparison, const ManifestFile *manifest)
+/* Deletes can apply to the files of another spec, so there must be only one. */
+static bool
+narrows_by_partition(const LakeTable *table)
 {
-	const LakeTable *table = comparison->table;
+	return table->spec_count == 1 && table->specs[0].field_count > 0;
+}
+
+/* Notes the partitions and data files of a delete manifest that only one side lists. */
+static void
+add_deletes(Comparison *comparison, const ManifestFile *manifest)
+{
 	const LakePartitionSpec *spec;
 	const ManifestContents *contents;
 	LakeErrorContext context;
 
-	/* Deletes can apply to the files of another spec. */
-	comparison->needs_all |= table->spec_count != 1 || table->specs[0].field_count == 0;
 	if (comparison->needs_all)
 		return;
 	lake_context_push(&context, "reading manifest", manifest->path);
-	contents = manifest_contents_get(comparison->scratch, comparison->scratch, table,
+	contents = manifest_contents_get(comparison->scratch, comparison->scratch, comparison->table,
 									 comparison->store, manifest, NULL, 0, &spec);
 	lake_context_pop(&context);
 	for (size_t i = 0; i < contents->delete_count; i++)
-		lake_array_append(&comparison->partitions,
-						  (FilePartition) {spec, contents->deletes[i].tuple->values});
+	{
+		const ManifestDeleteFile *file = &contents->deletes[i];
+
+		lake_check_interrupts();
+		lake_array_append(&comparison->partitions, (FilePartition) {spec, file->tuple->values});
+		if (!path_set_add_target(&comparison->paths, &file->entry))
+			comparison->has_broad_deletes = true;
+	}
+	if (comparison->has_broad_deletes && !narrows_by_partition(comparison->table))
+		comparison->needs_all = true;
 }
 
 /* Fills side->is_shared.  A manifest that is listed twice requires a full comparison. */
@@ -130,16 +147,17 @@ find_shared(Comparison *comparison, Side *side, const Side *other)
 		lake_check_interrupts();
 		side->is_shared[i] = same != NULL && same->sequence_number == manifest->sequence_number;
 		if (manifest->has_deletes && !side->is_shared[i] && manifest->live_files != 0)
-			add_partitions(comparison, manifest);
+			add_deletes(comparison, manifest);
 	}
 }
 
 /* Plans either the shared data manifests or the others, with all delete manifests. */
 static const ScanPlan *
-plan_part(const Comparison *comparison, const Side *side, bool is_shared)
+plan_part(Comparison *comparison, const Side *side, bool is_shared)
 {
 	LAKE_ARRAY(ManifestFile) selected = {.arena = comparison->scratch};
 	PlanRequest request = {.predicate = comparison->predicate};
+	PathSet    *paths = is_shared && !comparison->has_broad_deletes ? &comparison->paths : NULL;
 
 	for (size_t i = 0; i < side->count; i++)
 	{
@@ -147,18 +165,19 @@ plan_part(const Comparison *comparison, const Side *side, bool is_shared)
 			side->is_shared[i] == is_shared)
 			lake_array_append(&selected, side->manifests[i]);
 	}
-	if (is_shared)
+	if (is_shared && narrows_by_partition(comparison->table))
 	{
 		request.partitions = comparison->partitions.items;
 		request.partition_count = comparison->partitions.count;
 	}
 	return plan_manifest_files(comparison->arena, comparison->table, comparison->store,
-							   selected.items, selected.count, &request, comparison->memo);
+							   selected.items, selected.count, &request, paths,
+							   comparison->memo);
 }
 
 /* The result has only the members that change_plan_compare() uses. */
 static ScanPlan
-plan_side(const Comparison *comparison, const Side *side)
+plan_side(Comparison *comparison, const Side *side)
 {
 	ScanPlan	plan = *plan_part(comparison, side, false);
 	const ScanPlan *shared;
@@ -178,7 +197,7 @@ plan_side(const Comparison *comparison, const Side *side)
 	return plan;
 }
 
-/* series->state is a ManifestMemo, or NULL to use none. */
+/* series->state is a ManifestMemo, or NULL to use a temporary one. */
 static const ChangePlan *
 compare_snapshots(LakeArena *arena, const ChangeSeries *series, const LakeSnapshot *before,
 				  const LakeSnapshot *after)
@@ -196,6 +215,9 @@ compare_snapshots(LakeArena *arena, const ChangeSeries *series, const LakeSnapsh
 	FileWindow *lists = before == NULL || after == NULL || before->id == after->id ? NULL :
 		file_window_create(scratch, store, table->location);
 
+	if (comparison.memo == NULL)
+		comparison.memo = manifest_memo_create(scratch);
+	path_set_init(&comparison.paths, scratch);
 	manifest_list_prefetch(lists, store, before);
 	manifest_list_prefetch(lists, store, after);
 	file_window_start(lists);

@@ -19,8 +19,10 @@ typedef struct KnownManifest
 	bool		has_deletes;
 	int32_t		spec_id;		/* these two are inherited from the list */
 	int64_t		sequence_number;
-	const ManifestContents *contents;	/* NULL for a data manifest */
-	const LakePartitionSpec *spec;
+	bool		is_excluded;
+	const ManifestContents *contents;	/* of a delete manifest, or NULL */
+	const LakePartitionSpec *spec;	/* of those */
+	const PathIndex *index;		/* or NULL */
 } KnownManifest;
 
 struct ManifestMemo
@@ -64,71 +66,93 @@ manifest_memo_trim(ManifestMemo *memo, const ManifestFile *manifests, size_t cou
 	memo->pinned_bytes = 0;
 }
 
-static const KnownManifest *
+static KnownManifest *
 find_known(const ManifestMemo *memo, const ManifestFile *manifest)
 {
-	const KnownManifest *known = bytes_map_find(&memo->by_path, text_as_bytes(manifest->path));
+	KnownManifest *known = bytes_map_find(&memo->by_path, text_as_bytes(manifest->path));
 
 	return known != NULL && known->has_deletes == manifest->has_deletes &&
 		known->spec_id == manifest->spec_id &&
 		known->sequence_number == manifest->sequence_number ? known : NULL;
 }
 
-/* Replaces whatever is known about the same file. */
-static void
-remember(ManifestMemo *memo, const ManifestFile *manifest, const ManifestContents *contents,
-		 const LakePartitionSpec *spec)
+/* Finds or adds a manifest.  A new one replaces whatever is known about the same file. */
+static KnownManifest *
+remember(ManifestMemo *memo, const ManifestFile *manifest)
 {
-	KnownManifest *known = bytes_map_find(&memo->by_path, text_as_bytes(manifest->path));
+	KnownManifest *known = find_known(memo, manifest);
 
+	if (known != NULL)
+		return known;
+	known = bytes_map_find(&memo->by_path, text_as_bytes(manifest->path));
 	if (known == NULL)
 	{
 		known = lake_alloc(memo->holder, sizeof *known);
 		bytes_map_add(&memo->by_path, text_as_bytes(lake_strdup(memo->holder, manifest->path)),
 					  known);
 	}
-	*known = (KnownManifest)
-	{
-		manifest->has_deletes, manifest->spec_id, manifest->sequence_number, contents, spec
-	};
+	*known = (KnownManifest) {0};
+	known->has_deletes = manifest->has_deletes;
+	known->spec_id = manifest->spec_id;
+	known->sequence_number = manifest->sequence_number;
 	memo->bytes += manifest_bytes(manifest);
+	return known;
 }
 
 void
 manifest_memo_exclude(ManifestMemo *memo, const ManifestFile *manifest)
 {
 	if (memo != NULL)
-		remember(memo, manifest, NULL, NULL);
+		remember(memo, manifest)->is_excluded = true;
 }
 
 bool
 manifest_memo_has(const ManifestMemo *memo, const ManifestFile *manifest)
 {
-	return memo != NULL && find_known(memo, manifest) != NULL;
+	const KnownManifest *known = memo == NULL ? NULL : find_known(memo, manifest);
+
+	return known != NULL && (known->is_excluded || known->contents != NULL);
 }
 
 bool
 manifest_memo_can_hold(const ManifestMemo *memo, const ManifestFile *manifest)
 {
 	return memo != NULL && (memo->pinned_bytes + manifest_bytes(manifest) <= MAX_PINNED_BYTES ||
-							find_known(memo, manifest) != NULL);
+							manifest_memo_has(memo, manifest));
 }
 
 const ManifestContents *
 manifest_memo_deletes(ManifestMemo *memo, const LakeTable *table, ObjectStore *store,
 					  const ManifestFile *manifest, const LakePartitionSpec **spec)
 {
-	const KnownManifest *known = find_known(memo, manifest);
-	const ManifestContents *contents;
+	KnownManifest *known = remember(memo, manifest);
 
-	if (known != NULL)
+	if (known->contents == NULL)
 	{
-		*spec = known->spec;
-		return known->contents;
+		known->contents = manifest_contents_get(memo->holder, memo->holder, table, store, manifest,
+												NULL, 0, &known->spec);
+		memo->pinned_bytes += manifest_bytes(manifest);
 	}
-	contents = manifest_contents_get(memo->holder, memo->holder, table, store, manifest, NULL, 0,
-									 spec);
-	remember(memo, manifest, contents, *spec);
-	memo->pinned_bytes += manifest_bytes(manifest);
-	return contents;
+	*spec = known->spec;
+	return known->contents;
+}
+
+const PathIndex *
+manifest_memo_index(const ManifestMemo *memo, const ManifestFile *manifest)
+{
+	const KnownManifest *known = find_known(memo, manifest);
+
+	return known == NULL ? NULL : known->index;
+}
+
+const PathIndex *
+manifest_memo_add_index(ManifestMemo *memo, const ManifestFile *manifest,
+						const ManifestContents *contents)
+{
+	KnownManifest *known = remember(memo, manifest);
+
+	/* The file can have been replaced, and its numbers must stay in range. */
+	if (known->index == NULL || !path_index_fits(known->index, contents))
+		known->index = path_index_create(memo->holder, contents);
+	return known->index;
 }

@@ -8,6 +8,7 @@
 #define LAKE_MANIFEST_MEMO_H
 
 #include "iceberg/scan/manifest_cache.h"
+#include "iceberg/scan/path_index.h"
 
 typedef struct ManifestMemo ManifestMemo;
 
@@ -36,5 +37,12 @@ extern const ManifestContents *manifest_memo_deletes(ManifestMemo *memo, const L
 													 ObjectStore *store,
 													 const ManifestFile *manifest,
 													 const LakePartitionSpec **spec);
+
+/* Returns the index of a manifest, valid until the memo is trimmed, or NULL if it has none yet. */
+extern const PathIndex *manifest_memo_index(const ManifestMemo *memo, const ManifestFile *manifest);
+
+/* Likewise, but creates the index if necessary.  See path_index_create() for a NULL result. */
+extern const PathIndex *manifest_memo_add_index(ManifestMemo *memo, const ManifestFile *manifest,
+												const ManifestContents *contents);
 
 #endif							/* LAKE_MANIFEST_MEMO_H */

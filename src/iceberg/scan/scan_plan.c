@@ -46,6 +46,8 @@ typedef struct Planner
 	size_t		wanted_count;
 	TaskFilter *filter;			/* instead of a predicate, or NULL */
 	ManifestMemo *memo;			/* or NULL */
+	PathSet    *paths;			/* the data files that matter, or NULL for all;
+								 * needs a memo */
 	bool		bypasses_cache;
 	LAKE_ARRAY(LakeBounds) bounds;	/* of it for each task, in arena */
 	LakeBuffer	columns;		/* BoundsColumn for it and the predicate's */
@@ -546,17 +548,40 @@ is_worth_pinning(const ManifestContents *contents, size_t count)
 	return count >= 1000 && count >= contents->file_count / 4;
 }
 
+/* Removes the survivors that are not among the entries. */
 static void
-plan_data_files(Planner *planner, const ManifestContents *contents)
+keep_entries(Survivors *survivors, size_t block_count, const EntryList *entries)
+{
+	size_t		next = 0;
+
+	survivors->count = 0;
+	for (size_t block = 0; block < block_count; block++)
+	{
+		uint64_t	kept = 0;
+
+		for (; next < entries->count && entries->numbers[next] / PACKED_BLOCK == block; next++)
+			kept |= UINT64_C(1) << (entries->numbers[next] % PACKED_BLOCK);
+		survivors->blocks[block] &= kept;
+		survivors->count += (size_t) __builtin_popcountll(survivors->blocks[block]);
+	}
+}
+
+/* Adds tasks for some entries, or for all if that is NULL.  Does any file of the manifest match? */
+static bool
+plan_data_files(Planner *planner, const ManifestContents *contents, const EntryList *entries)
 {
 	size_t		block_count = (contents->file_count + PACKED_BLOCK - 1) /
 		PACKED_BLOCK;
 	Survivors	survivors = {0};
+	bool		has_matches;
 	bool		is_shared;
 
 	survivors.blocks = lake_alloc_array(planner->manifest_arena, block_count,
 										sizeof *survivors.blocks);
 	prune_files(planner, contents, &survivors);
+	has_matches = survivors.count > 0;
+	if (entries != NULL)
+		keep_entries(&survivors, block_count, entries);
 	is_shared = is_worth_pinning(contents, survivors.count);
 	buffer_reserve(&planner->tasks, survivors.count * sizeof(ScanTask));
 	if (survivors.count > 0 && !is_shared)
@@ -586,14 +611,17 @@ plan_data_files(Planner *planner, const ManifestContents *contents)
 		lake_arena_adopt(planner->arena, planner->manifest_arena);
 		planner->manifest_arena = NULL;
 	}
+	return has_matches;
 }
 
+/* Indexes the delete files of some entries, or all if that is NULL. */
 static void
-plan_deletes(Planner *planner, const ManifestContents *contents)
+plan_deletes(Planner *planner, const ManifestContents *contents, const EntryList *entries)
 {
-	for (size_t i = 0; i < contents->delete_count; i++)
+	for (size_t i = 0; i < (entries == NULL ? contents->delete_count : entries->count); i++)
 	{
-		const ManifestDeleteFile *file = &contents->deletes[i];
+		const ManifestDeleteFile *file =
+			&contents->deletes[entries == NULL ? i : entries->numbers[i]];
 		Partition  *partition = find_partition(planner, planner->spec,
 											   file->tuple);
 
@@ -613,14 +641,42 @@ exclude_manifest(Planner *planner, const ManifestFile *manifest)
 		manifest_memo_exclude(planner->memo, manifest);
 }
 
+/* Returns the entries of the current manifest that concern planner->paths, or NULL for all. */
+static const EntryList *
+find_entries(Planner *planner, const ManifestFile *manifest, const ManifestContents *contents)
+{
+	const PathIndex *index = planner->paths == NULL ? NULL :
+		manifest_memo_add_index(planner->memo, manifest, contents);
+	EntryList  *entries;
+
+	if (index == NULL)
+		return NULL;
+	entries = lake_alloc(planner->scratch, sizeof *entries);
+	*entries = path_index_search(planner->scratch, index, planner->paths);
+	return entries;
+}
+
+/* Does the memo show that a manifest has nothing to add to the plan? */
+static bool
+is_known_to_be_useless(Planner *planner, const ManifestFile *manifest)
+{
+	const PathIndex *index = planner->paths == NULL ? NULL :
+		manifest_memo_index(planner->memo, manifest);
+
+	if (index != NULL && path_index_search(planner->scratch, index, planner->paths).count == 0)
+		return true;
+	return !manifest->has_deletes && manifest_memo_has(planner->memo, manifest);
+}
+
 static void
 plan_manifest(Planner *planner, const ManifestFile *manifest)
 {
 	const BoundsColumn *columns = (const void *) planner->columns.data;
 	int			column_count =
 		(int) (planner->columns.len / sizeof *columns);
-	size_t		planned = planner->tasks.len;
+	bool		has_matches = false;
 	const ManifestContents *contents;
+	const EntryList *entries;
 	LakeErrorContext context;
 
 	lake_context_push(&context, "reading manifest", manifest->path);
@@ -637,12 +693,14 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 		contents = manifest_contents_get(planner->manifest_arena, planner->arena, planner->table,
 										 planner->store, manifest, columns,
 										 manifest->has_deletes ? 0 : column_count, &planner->spec);
-	plan_deletes(planner, contents);
+	entries = find_entries(planner, manifest, contents);
+	if (contents->delete_count > 0)
+		plan_deletes(planner, contents, entries);
 	if (planner->filter != NULL)
 		filter_data_files(planner, contents);
 	else if (contents->file_count > 0)
-		plan_data_files(planner, contents);
-	if (planner->tasks.len == planned && contents->delete_count == 0)
+		has_matches = plan_data_files(planner, contents, entries);
+	if (!has_matches && contents->delete_count == 0)
 		exclude_manifest(planner, manifest);
 	lake_context_pop(&context);
 	if (planner->manifest_arena != NULL)
@@ -662,7 +720,7 @@ select_manifests(Planner *planner, const ManifestFile *manifests, size_t *count,
 
 		lake_check_interrupts();
 		if (manifest->has_deletes != has_deletes || manifest->live_files == 0 ||
-			(!has_deletes && manifest_memo_has(planner->memo, manifest)))
+			is_known_to_be_useless(planner, manifest))
 			continue;
 		if (manifest_may_match(planner, manifest))
 			lake_array_append(&selected, *manifest);
@@ -779,6 +837,24 @@ finish_tasks(Planner *planner)
 		finish_task(planner, &tasks[i], has_deletes ? tuples[i] : NULL);
 }
 
+/* Processes the delete manifests, after the data manifests of a plan that has a memo. */
+static void
+plan_needed_deletes(Planner *planner, const ManifestFile *manifests, size_t count)
+{
+	const ScanTask *tasks = (const ScanTask *) (void *) planner->tasks.data;
+
+	if (planner->tasks.len == 0)
+		return;
+	planner->paths = lake_alloc(planner->scratch, sizeof *planner->paths);
+	path_set_init(planner->paths, planner->scratch);
+	for (size_t i = 0; i < planner->tasks.len / sizeof *tasks; i++)
+	{
+		lake_check_interrupts();
+		path_set_add(planner->paths, tasks[i].path);
+	}
+	plan_manifests(planner, manifests, count, true);
+}
+
 /* Plans a scan of count manifests.  The caller has set the planner's inputs and zeroed the rest. */
 static const ScanPlan *
 plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
@@ -806,7 +882,9 @@ plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 	if (planner->filter != NULL)
 		plan_manifests(planner, manifests, count, true);
 	plan_manifests(planner, manifests, count, false);
-	if (planner->filter == NULL && (planner->tasks.len > 0 || planner->predicate == NULL))
+	if (planner->memo != NULL)
+		plan_needed_deletes(planner, manifests, count);
+	else if (planner->filter == NULL && (planner->tasks.len > 0 || planner->predicate == NULL))
 		plan_manifests(planner, manifests, count, true);
 	finish_tasks(planner);
 	lake_arena_destroy(scratch);
@@ -816,7 +894,7 @@ plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 const ScanPlan *
 plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					const ManifestFile *manifests, size_t count,
-					const PlanRequest *request, ManifestMemo *memo)
+					const PlanRequest *request, PathSet *paths, ManifestMemo *memo)
 {
 	Planner		planner = {
 		.arena = arena,
@@ -825,7 +903,8 @@ plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store
 		.predicate = request->predicate,
 		.wanted = request->partitions,
 		.wanted_count = request->partition_count,
-		.memo = memo
+		.memo = memo,
+		.paths = paths
 	};
 
 	return plan_files(&planner, manifests, count);

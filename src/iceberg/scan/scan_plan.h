@@ -26,8 +26,9 @@ extern const ScanPlan *iceberg_plan(LakeArena *arena, const LakeTable *table, Ob
 
 /*
  * Like iceberg_plan(), but for an array of count manifests, which need not
- * outlive the call.  Uses only the request's predicate and partitions.
- * All calls with the same memo, unless it is NULL, must have the same table and predicate.
+ * outlive the call.  Uses only the request's predicate and partitions, and may omit the data
+ * files that are not in paths, unless that is NULL.  The plan lists only the delete files that
+ * its tasks may need.  All calls with the same memo must have the same table and predicate.
  */
 extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   const LakeTable *table,
@@ -35,7 +36,7 @@ extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   const ManifestFile *manifests,
 										   size_t count,
 										   const PlanRequest *request,
-										   ManifestMemo *memo);
+										   PathSet *paths, ManifestMemo *memo);
 
 /* Appends a BoundsColumn for each column in predicate, omitting duplicates. */
 extern void plan_collect_columns(LakeBuffer *columns,

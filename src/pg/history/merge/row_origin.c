@@ -35,6 +35,7 @@ typedef struct Tracker
 	const RowSetSource *source;
 	const RowColumns *columns;
 	const RevertPath *path;
+	ChangeSeries *series;
 	RowSet	   *own;			/* our rows after the latest commit */
 	RowSet	   *twins;			/* rows that cannot be told from ours */
 	bool	   *has_revived;	/* by commit: did it bring back our rows? */
@@ -468,7 +469,6 @@ static bool
 follow_commit(Tracker *tracker, StepWindow *window, int index, const PathCommit *commit,
 			  const ChangePlan *plan)
 {
-	const LakeRelation *relation = tracker->source->relation;
 	Step		step = {.index = index, .commit = commit, .is_in_range = commit->is_selected};
 	RowSet	   *revivable = find_revivable(tracker, commit);
 	bool		is_needed = revivable->count > 0 ||
@@ -485,8 +485,8 @@ follow_commit(Tracker *tracker, StepWindow *window, int index, const PathCommit 
 		step_window_advance(window, commit->info.id);
 	base = index == 0 ? NULL : find_snapshot(tracker, commit->base_id);
 	if (plan == NULL)
-		plan = table_plan_changes(lake_current_arena(), relation->table, relation->store, base,
-								  find_snapshot(tracker, commit->info.id), NULL);
+		plan = table_plan_step(lake_current_arena(), tracker->series, base,
+							   find_snapshot(tracker, commit->info.id));
 	step.plan = plan;
 	if (!is_needed && !is_touched(tracker, step.plan))
 		return false;
@@ -565,11 +565,8 @@ combine_commits(const Tracker *tracker, int first, int last)
 static const ChangePlan *
 plan_commit(LakeArena *arena, const Tracker *tracker, const PathCommit *commit)
 {
-	const LakeRelation *relation = tracker->source->relation;
-
-	return table_plan_changes(arena, relation->table, relation->store,
-							  find_snapshot(tracker, commit->base_id),
-							  find_snapshot(tracker, commit->info.id), NULL);
+	return table_plan_step(arena, tracker->series, find_snapshot(tracker, commit->base_id),
+						   find_snapshot(tracker, commit->info.id));
 }
 
 /* Is a commit an unselected append or compaction, or a collapsed segment of those? */
@@ -780,9 +777,13 @@ RowOrigins
 row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
 				  const ChangePlan *first, SnapshotFiles *head_files, RowKey key, RowSet *wanted)
 {
+	ChangeSeries series = {
+		lake_arena_create(lake_current_arena(), "lake history"), source->relation->table,
+		source->relation->store
+	};
 	Tracker		tracker = {
 		.context = CurrentMemoryContext, .source = source, .columns = columns, .path = path,
-		.own = row_set_create(source), .twins = row_set_create(source),
+		.series = &series, .own = row_set_create(source), .twins = row_set_create(source),
 		.has_revived = palloc0(path->count * sizeof(bool)),
 		.result = {
 			.written = row_set_create(source), .removed = row_set_create(source),
