@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
+#include "delta/read/delta_changes.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
 #include "io/file.h"
@@ -691,6 +692,7 @@ const HistoryOps delta_history_ops = {
 	.snapshot_log = snapshot_log,
 	.refs = history_linear_refs,
 	.plan_changes = delta_plan_changes,
+	.plan_step = delta_plan_step,
 	.prefetch_changes = delta_prefetch_changes,
 	.check_snapshot = delta_check_snapshot,
 	.schemas = list_schemas,

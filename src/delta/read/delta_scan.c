@@ -208,6 +208,12 @@ plan_version(LakeArena *arena, const DeltaTable *table, const Predicate *predica
 }
 
 const ScanPlan *
+delta_plan_files(LakeArena *arena, const DeltaTable *table, const Predicate *predicate)
+{
+	return plan_version(arena, table, predicate, NULL, NULL);
+}
+
+const ScanPlan *
 delta_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		   const LakeSnapshot *snapshot, PlanRequest *request)
 {

@@ -33,4 +33,8 @@ extern size_t delta_prefetch_changes(LakeArena *arena, const LakeTable *table, O
 extern void delta_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 								 const LakeSnapshot *target, const LakeSnapshot *trusted);
 
+/* Plans a scan of the files that a table has loaded, without I/O.  The plan points into table. */
+extern const ScanPlan *delta_plan_files(LakeArena *arena, const DeltaTable *table,
+										const Predicate *predicate);
+
 #endif							/* LAKE_DELTA_SCAN_H */

@@ -36,6 +36,9 @@
 #define FEW_FILES 2000
 #define SMALL_CHECKPOINT_BYTES (256 << 10)
 
+/* A past version inherits only this many, since a walk through the history does not need them. */
+#define FEW_PAST_FILES 50
+
 #define TABLE_ACTIONS (ACTION_BIT(ACTION_ADD) | ACTION_BIT(ACTION_DOMAIN))
 
 /* The versions of a table that were loaded last, which may still be cached */
@@ -43,6 +46,7 @@ typedef struct RecentVersions
 {
 	int64_t		versions[RECENT_VERSIONS];	/* -1 if unused */
 	int			next;
+	int64_t		newest;			/* of all that were ever loaded */
 } RecentVersions;
 
 typedef struct TableBuilder
@@ -51,6 +55,7 @@ typedef struct TableBuilder
 	DeltaTable *table;
 	LakeArena  *scratch;		/* destroyed when the table is complete */
 	bool		needs_files;	/* even if they are many? */
+	bool		is_past;		/* has a later version been loaded? */
 	bool		omits_files;
 	LogReplay	replay;
 	BytesPool	pool;
@@ -312,11 +317,12 @@ has_many_files(const TableBuilder *builder, const DeltaTable *base)
 {
 	const LogReplay *replay = &builder->replay;
 	const Properties *features = builder->table->definition->protocol.reader_features;
+	int			inherited = builder->is_past ? FEW_PAST_FILES : FEW_FILES;
 
 	if (replay->omits_files)
 		return true;
 	if (base != NULL)
-		return base->files == NULL || (!builder->needs_files && base->file_count > FEW_FILES);
+		return base->files == NULL || (!builder->needs_files && base->file_count > inherited);
 
 	/* The size of a V2 checkpoint does not include its sidecars. */
 	return !builder->needs_files && replay->checkpoint != NULL &&
@@ -324,11 +330,25 @@ has_many_files(const TableBuilder *builder, const DeltaTable *base)
 		 properties_get(features, "v2Checkpoint") != NULL);
 }
 
+static void
+sort_files(TableBuilder *builder)
+{
+	static const DeltaFile no_files[1];
+	DeltaTable *table = builder->table;
+
+	buffer_trim(&builder->files);
+	table->file_count = (int) (builder->files.len / sizeof(DeltaFile));
+	/* Parallel workers must list the same files in the same order. */
+	lake_sort(builder->files.data, (size_t) table->file_count, sizeof(DeltaFile), compare_files);
+	if (!builder->omits_files)
+		table->files = table->file_count == 0 ? no_files :
+			(const DeltaFile *) (void *) builder->files.data;
+}
+
 /* Completes the table from the replayed commits and base, which they build on unless it is NULL. */
 static void
 finish_table(TableBuilder *builder, const DeltaTable *base)
 {
-	static const DeltaFile no_files[1];
 	DeltaTable *table = builder->table;
 	LogReplay  *replay = &builder->replay;
 
@@ -350,13 +370,7 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	if (replay->wanted == 0)
 		replay->checkpoint = NULL;
 	replay_visit(replay, &builder->base);
-	buffer_trim(&builder->files);
-	table->file_count = (int) (builder->files.len / sizeof(DeltaFile));
-	/* Parallel workers must list the same files in the same order. */
-	lake_sort(builder->files.data, (size_t) table->file_count, sizeof(DeltaFile), compare_files);
-	if (!builder->omits_files)
-		table->files = table->file_count == 0 ? no_files :
-			(const DeltaFile *) (void *) builder->files.data;
+	sort_files(builder);
 	set_snapshot(table, replay->commit_info);
 }
 
@@ -376,6 +390,31 @@ delta_table_apply(LakeArena *arena, const TableFormat *format, const char *table
 	finish_table(&builder, base);
 	lake_arena_destroy(builder.scratch);
 	return &builder.table->base;
+}
+
+const DeltaTable *
+delta_table_part(LakeArena *arena, const DeltaTable *version, const DeltaFileSource *sources,
+				 size_t count)
+{
+	TableBuilder builder;
+
+	begin_table(&builder, arena, version->base.format, version->base.location,
+				version->base.metadata_location);
+	set_definition(builder.table, version->definition);
+	bytes_pool_init(&builder.replay.pool, builder.scratch);
+	for (size_t i = 0; i < count; i++)
+	{
+		const DeltaFile *file = sources[i].file;
+
+		lake_check_interrupts();
+		if (file != NULL)
+			keep_file(&builder, *file, file->partition->json, vector_json(file));
+		else
+			add_file(&builder, builder.scratch, sources[i].action);
+	}
+	sort_files(&builder);
+	lake_arena_destroy(builder.scratch);
+	return builder.table;
 }
 
 /* ---- reusing cached versions ---- */
@@ -412,6 +451,8 @@ remember_version(LakeArena *holder, ObjectStore *store, const DeltaTable *table,
 		return;
 	recent->versions[recent->next] = table->snapshot.id;
 	recent->next = (recent->next + 1) % RECENT_VERSIONS;
+	if (table->snapshot.id > recent->newest)
+		recent->newest = table->snapshot.id;
 }
 
 static const char *
@@ -450,26 +491,26 @@ find_cached(LakeArena *holder, LakeArena *scratch, ObjectStore *store, const Del
 		strcmp(found->log.ratified->table_id, ratified->table_id) == 0 ? found : NULL;
 }
 
-/* Returns a cached version shortly before or at "version", or NULL. */
+/* Returns a cached version shortly before or at "version", other than "except", or NULL. */
 static const DeltaTable *
-find_base(TableBuilder *builder, ObjectStore *store, int64_t version)
+find_base(LakeArena *scratch, ObjectStore *store, const DeltaTable *table, int64_t version,
+		  int64_t except, bool with_files)
 {
-	const LakeTable *table = &builder->table->base;
-	const RecentVersions *recent = recent_versions(builder->scratch, store, table->location,
-												   builder->needs_files);
+	const RecentVersions *recent = recent_versions(scratch, store, table->base.location,
+												   with_files);
 	int64_t		best = -1;
 	const DeltaTable *base;
 
 	for (int i = 0; i < RECENT_VERSIONS; i++)
 	{
 		if (recent->versions[i] > best && recent->versions[i] <= version &&
-			recent->versions[i] != builder->table->snapshot.id)
+			recent->versions[i] != except)
 			best = recent->versions[i];
 	}
 	if (best < 0 || version - best > MAX_NEW_COMMITS)
 		return NULL;
-	base = find_cached(builder->scratch, builder->scratch, store, builder->table, best);
-	return builder->needs_files ? find_files(builder->scratch, store, base) : base;
+	base = find_cached(scratch, scratch, store, table, best);
+	return with_files ? find_files(scratch, store, base) : base;
 }
 
 /* Replays the log, and returns the cached version that the commits build on, or NULL. */
@@ -477,7 +518,8 @@ static const DeltaTable *
 replay_log(TableBuilder *builder, ObjectStore *store)
 {
 	int64_t		version = delta_committed_version(builder->table);
-	const DeltaTable *base = find_base(builder, store, version);
+	const DeltaTable *base = find_base(builder->scratch, store, builder->table, version,
+									   builder->table->snapshot.id, builder->needs_files);
 
 	begin_replay(builder, store);
 	if (base != NULL)
@@ -590,6 +632,8 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	lake_context_push(&context, "reading Delta table", location);
 	identify_version(&builder, store, handle);
 	builder.needs_files = store->cache == NULL;
+	builder.is_past =
+		table->snapshot.id < recent_versions(builder.scratch, store, location, false)->newest;
 	finish_table(&builder, replay_log(&builder, store));
 	check_catalog(table);
 	/* A version from before the table became catalog-managed can have only a file time. */
@@ -662,9 +706,20 @@ delta_with_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 
 /* Returns the file that identifies a version, or NULL if it cannot be reconstructed. */
 static const char *
-locate_version(LakeArena *arena, ObjectStore *store, const DeltaLog *log, int64_t version)
+locate_version(LakeArena *arena, ObjectStore *store, const DeltaTable *table, int64_t version)
 {
-	LogListing	listing = log_list_for(arena, store, log, version);
+	const DeltaLog *log = &table->log;
+	const char *commit = log_commit_location(arena, log->location, version);
+	const DeltaTable *base;
+	LakeFileStatus status;
+	LogListing	listing;
+
+	/* A local listing is not kept, so avoid it for the successor of a cached version. */
+	if (log->ratified == NULL && !lake_store_is_remote(store, arena, log->location) &&
+		(base = find_base(arena, store, table, version, version, false)) != NULL &&
+		base->snapshot.id == version - 1 && lake_file_find_status(store, arena, commit, &status))
+		return commit;
+	listing = log_list_for(arena, store, log, version);
 
 	/* Log cleanup can leave commits that precede the oldest checkpoint. */
 	if (!log_has_start(&listing, version))
@@ -686,7 +741,7 @@ delta_find_version(LakeArena *holder, const DeltaTable *table, ObjectStore *stor
 	scratch = lake_arena_create(holder, "Delta log listing");
 	found = find_cached(holder, scratch, store, table, version);
 	if (found == NULL &&
-		(handle.location = locate_version(scratch, store, &table->log, version)) != NULL)
+		(handle.location = locate_version(scratch, store, table, version)) != NULL)
 	{
 		log_declare_file(scratch, store, handle.location);
 		handle.metadata = delta_ratified_text(scratch, table);

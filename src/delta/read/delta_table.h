@@ -72,6 +72,13 @@ typedef struct DeltaTable
 	const DeltaFile *files;
 } DeltaTable;
 
+/* A file of an earlier version, or else the action that has added it */
+typedef struct DeltaFileSource
+{
+	const DeltaFile *file;
+	const DeltaAction *action;
+} DeltaFileSource;
+
 static inline const DeltaTable *
 delta_table(const LakeTable *table)
 {
@@ -106,6 +113,13 @@ extern const DeltaTable *delta_with_files(LakeArena *arena, const DeltaTable *ta
 extern LakeTable *delta_table_apply(LakeArena *arena, const TableFormat *format,
 									const char *table_location, const DeltaTable *base,
 									LakeBytes commit, const char *metadata_location);
+
+/*
+ * Returns a table, in arena, that has copies of count files and borrows the definition of version.
+ * The files must have that definition.  The result serves only for delta_plan_files().
+ */
+extern const DeltaTable *delta_table_part(LakeArena *arena, const DeltaTable *version,
+										  const DeltaFileSource *sources, size_t count);
 
 /*
  * Returns table itself or an earlier version of it, which is valid until holder is
