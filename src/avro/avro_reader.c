@@ -204,25 +204,42 @@ avro_reader_header(const AvroReader *reader, const char *key,
 	return false;
 }
 
+/* Copies a tree that has not been projected.  The copy borrows its names and JSON. */
+static AvroNode *
+copy_tree(LakeArena *arena, const AvroNode *node, AvroNode *parent)
+{
+	AvroNode   *copy = lake_alloc_raw(arena, sizeof *copy);
+
+	*copy = *node;
+	copy->parent = parent;
+	if (node->child_count == 0)
+		return copy;
+	copy->children = lake_alloc_array(arena, (size_t) node->child_count, sizeof *copy->children);
+	for (int i = 0; i < node->child_count; i++)
+		copy->children[i] = copy_tree(arena, node->children[i], copy);
+	return copy;
+}
+
 /* Small files of one writer share their schema, which takes longer to parse than their rows. */
-static LakeJson *
+static AvroNode *
 parse_schema(LakeArena *arena, LakeCache *cache, LakeBytes text)
 {
 	static const char kind[] = "Avro schema";
 	const char *key;
-	LakeArena  *entry;
-	LakeJson   *json;
+	AvroNode   *top;
 
 	if (cache == NULL || text.len > MAX_CACHED_SCHEMA || memchr(text.data, '\0', text.len) != NULL)
-		return json_parse(arena, text, kind);
+		return avro_schema_from_json(arena, json_parse(arena, text, kind));
 	key = lake_strndup(arena, (const char *) text.data, text.len);
-	json = cache_find(cache, arena, kind, key, 0);
-	if (json != NULL)
-		return json;
-	entry = lake_arena_create(arena, "lake Avro schema");
-	json = json_parse(entry, text, kind);
-	cache_add(cache, arena, kind, key, 0, entry, json);
-	return json;
+	top = cache_find(cache, arena, kind, key, 0);
+	if (top == NULL)
+	{
+		LakeArena  *entry = lake_arena_create(arena, "lake Avro schema");
+
+		top = avro_schema_from_json(entry, json_parse(entry, text, kind));
+		cache_add(cache, arena, kind, key, 0, entry, top);
+	}
+	return copy_tree(arena, top, NULL);
 }
 
 AvroReader *
@@ -248,7 +265,7 @@ avro_reader_open(LakeArena *arena, InputFile *file, const char *what, LakeCache 
 		reader->codec = codec_from_avro_name(value);
 	if (!avro_reader_header(reader, "avro.schema", &value))
 		throw_corrupt(reader, "has no schema");
-	reader->top = avro_schema_from_json(arena, parse_schema(arena, cache, value));
+	reader->top = parse_schema(arena, cache, value);
 	lake_context_pop(&error_context);
 	return reader;
 }
