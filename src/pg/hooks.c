@@ -19,6 +19,7 @@
 #include "optimizer/planner.h"
 #include "storage/ipc.h"
 #include "tcop/utility.h"
+#include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 #include "utils/snapmgr.h"
 
@@ -397,6 +398,21 @@ prepare_rows(QueryDesc *query)
 	return write_checks_start(query) && cold_rows_are_current(query);
 }
 
+/*
+ * Does a plan read one of the extension's views?  Their tables are small, but the planner's
+ * estimates for them can be so high that JIT compilation takes far longer than the query.
+ */
+static bool
+reads_own_view(const PlannedStmt *statement)
+{
+	foreach_oid(relid, statement->relationOids)
+	{
+		if (get_rel_relkind(relid) == RELKIND_VIEW && extension_has_table(relid))
+			return true;
+	}
+	return false;
+}
+
 static void
 lake_executor_start(QueryDesc *query, int eflags)
 {
@@ -415,6 +431,8 @@ lake_executor_start(QueryDesc *query, int eflags)
 	pending_scan_disable_workers(query,
 								 query->plannedstmt->parallelModeNeeded && mirror_any_queue_lags());
 	/* The planner hook would miss the statement that loads the library. */
+	if (query->plannedstmt->jitFlags != 0 && reads_own_view(query->plannedstmt))
+		query->plannedstmt->jitFlags = 0;
 	if (query->plannedstmt->jitFlags != 0)
 		vector_hooks.revise_jit(query->plannedstmt);
 	if (may_merge)
