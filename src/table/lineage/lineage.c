@@ -106,6 +106,7 @@ typedef struct Ancestor
 	int64_t		id;
 	int64_t		parent_id;		/* -1 if there is none */
 	bool		is_rewrite;
+	StepTraits	traits;
 } Ancestor;
 
 COMPARE_BY_NUMBER(compare_ids, Ancestor, id);
@@ -122,6 +123,18 @@ typedef struct AncestorFinder
 	LakeArena  *holder;			/* of the file that the iterator reads */
 } AncestorFinder;
 
+/* Only lakefdw and Iceberg's Java library are known to count all files that a commit removes. */
+static bool
+only_adds_files(const SnapshotInfo *info)
+{
+	if (!info->has_parent || snapshot_builds_on(info) != info->parent_id ||
+		snapshot_summary_value(info, "deleted-data-files") != NULL ||
+		snapshot_summary_value(info, "removed-delete-files") != NULL)
+		return false;
+	return snapshot_has_operation(info, "append") || snapshot_is_own(info) ||
+		snapshot_summary_value(info, "iceberg-version") != NULL;
+}
+
 static bool
 read_ancestor(AncestorFinder *finder, Ancestor *ancestor)
 {
@@ -129,10 +142,13 @@ read_ancestor(AncestorFinder *finder, Ancestor *ancestor)
 
 	lake_arena_reset(finder->scratch);
 	info = snapshot_iterator_next(finder->iterator, finder->scratch);
-	if (info != NULL)
-		*ancestor = (Ancestor) {info->id, info->has_parent ? info->parent_id : -1,
-								snapshot_has_operation(info, "replace")};
-	return info != NULL;
+	if (info == NULL)
+		return false;
+	ancestor->id = info->id;
+	ancestor->parent_id = info->has_parent ? info->parent_id : -1;
+	ancestor->is_rewrite = snapshot_has_operation(info, "replace");
+	ancestor->traits = (StepTraits) {info->sequence_number, info->schema_id, only_adds_files(info)};
+	return true;
 }
 
 /* The finder will know at least the descendants of "from". */
@@ -193,8 +209,8 @@ find_ancestor(AncestorFinder *finder, int64_t id, Ancestor *ancestor)
 }
 
 SnapshotLineage
-table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-			  int64_t from, int64_t to)
+table_lineage_with_traits(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+						  int64_t from, int64_t to, const StepTraits **traits)
 {
 	SnapshotLineage lineage = {.is_complete = true, .end_id = to};
 	AncestorFinder finder = begin_finder(arena, table, store, from);
@@ -202,6 +218,7 @@ table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	LAKE_ARRAY(Ancestor) path = {.arena = arena};
 	LineageStep *steps;
 	LineageStep *rewrites;
+	StepTraits *step_traits;
 	Ancestor	ancestor;
 
 	for (int64_t id = to; id != from; id = ancestor.parent_id)
@@ -216,13 +233,24 @@ table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	}
 	lineage.steps = steps = lake_alloc_array(arena, path.count + 1, sizeof *steps);
 	lineage.rewrites = rewrites = lake_alloc_array(arena, path.count + 1, sizeof *steps);
+	*traits = step_traits = lake_alloc_array(arena, path.count + 1, sizeof *step_traits);
 	while (path.count > 0)
 	{
 		LineageStep *step;
 
 		ancestor = path.items[--path.count];
+		step_traits[lineage.count] = ancestor.traits;
 		step = ancestor.is_rewrite ? &rewrites[lineage.rewrite_count++] : &steps[lineage.count++];
 		*step = (LineageStep) {ancestor.parent_id, ancestor.id};
 	}
 	return lineage;
+}
+
+SnapshotLineage
+table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			  int64_t from, int64_t to)
+{
+	const StepTraits *traits;
+
+	return table_lineage_with_traits(arena, table, store, from, to, &traits);
 }

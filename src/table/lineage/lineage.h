@@ -37,6 +37,20 @@ extern bool table_was_empty_before(LakeArena *arena, const LakeTable *table, Obj
 extern SnapshotLineage table_lineage(LakeArena *arena, const LakeTable *table,
 									 ObjectStore *store, int64_t from, int64_t to);
 
+/* What the metadata says about the commit of a LineageStep */
+typedef struct StepTraits
+{
+	int64_t		sequence_number;
+	int32_t		schema_id;
+	bool		only_adds_files;	/* is it known to remove no data or delete
+									 * file? */
+} StepTraits;
+
+/* Like table_lineage(), but also sets *traits to an array, in arena, with those of each step. */
+extern SnapshotLineage table_lineage_with_traits(LakeArena *arena, const LakeTable *table,
+												 ObjectStore *store, int64_t from, int64_t to,
+												 const StepTraits **traits);
+
 /* Was a snapshot made by lakefdw, and not by another engine? */
 extern bool snapshot_is_own(const SnapshotInfo *info);
 

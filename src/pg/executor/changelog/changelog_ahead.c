@@ -132,7 +132,7 @@ add_step(ChangeReadAhead *ahead, const ChangeMatching *matching, LakeArena *aren
 
 /* Replaces the window with one that starts at the current step. */
 static void
-fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching)
+fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, QuietSteps *quiet)
 {
 	LakeArena  *readers = lake_arena_create(ahead->arena, "lake changes readers");
 	LakeArena  *plan = lake_arena_create(readers, "lake changes plan");
@@ -166,7 +166,10 @@ fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching)
 	do
 	{
 		CHECK_FOR_INTERRUPTS();
-		add_step(ahead, matching, plan, &series, reader, difference);
+		if (quiet_steps_contain(quiet, ahead->lineage.steps[ahead->end]))
+			ahead->end++;
+		else
+			add_step(ahead, matching, plan, &series, reader, difference);
 		lake_arena_reset(plan);
 	} while (ahead->end < end &&
 			 lake_arena_size(ahead->window) + ahead->excerpt_bytes < get_hash_memory_limit() / 2);
@@ -194,7 +197,8 @@ find_step(ChangeReadAhead *ahead, const ChangePart *part, const LakeRelation *re
 }
 
 void
-changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part, ChangeMatching *matching)
+changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part, ChangeMatching *matching,
+					  QuietSteps *quiet)
 {
 	LakeArena  *arena = lake_arena_of(matching->context);
 	bool		has_deletes = false;
@@ -211,7 +215,7 @@ changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part, ChangeMatc
 
 	/* Refilling for steps that come out of order would multiply their cost. */
 	if (ahead->current >= ahead->end)
-		fill_window(ahead, matching);
+		fill_window(ahead, matching, quiet);
 	for (int i = 0; i < matching->source_count; i++)
 	{
 		ChangeSource *source = &matching->sources[i];

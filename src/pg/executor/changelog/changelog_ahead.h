@@ -6,6 +6,7 @@
 
 #include "pg/executor/changelog/changelog_match.h"
 #include "pg/pushdown/changelog_part.h"
+#include "table/lineage/quiet_steps.h"
 
 typedef struct ChangeReadAhead ChangeReadAhead;
 
@@ -15,9 +16,9 @@ extern ChangeReadAhead *changelog_ahead_create(MemoryContext context);
 /*
  * Call this once for each step, before reading the rows that it removed.  Sets "task" and
  * "changed" in the sources whose rows are known.  Those are valid until the next call, or until
- * matching->context is reset.
+ * matching->context is reset.  quiet can be NULL.
  */
 extern void changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part,
-								  ChangeMatching *matching);
+								  ChangeMatching *matching, QuietSteps *quiet);
 
 #endif							/* LAKE_CHANGELOG_AHEAD_H */

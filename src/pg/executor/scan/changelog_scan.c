@@ -21,8 +21,11 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/history.h"
 #include "table/lineage/lineage.h"
+#include "table/lineage/net_changes.h"
+#include "table/lineage/quiet_steps.h"
 #include "types/type.h"
 
 /* Additional state of a scan for lake.changes */
@@ -33,6 +36,7 @@ struct ChangelogScan
 	ChangeReadAhead *ahead;		/* created on first use */
 	ChangeSeries series;		/* begins with the first step */
 	StepWindow *window;
+	QuietSteps *quiet;			/* or NULL */
 	int64		steps_begun;
 	MemoryContext ahead_context;
 
@@ -118,6 +122,7 @@ changelog_scan_forget(ChangelogScan *changes)
 	forget_step(changes);
 	changes->ahead = NULL;
 	changes->window = NULL;
+	changes->quiet = NULL;
 	changes->steps_begun = 0;
 	MemoryContextReset(changes->ahead_context);
 }
@@ -318,31 +323,95 @@ begin_series(LakeScan *scan)
 	MemoryContextSwitchTo(caller);
 }
 
-/* Prefetches from the second step on, since a query may want only one. */
+/* A SnapshotTest for a LakeRelation.  check_types() must see the steps that fail it. */
+static bool
+has_same_types(const void *relation, const LakeSnapshot *snapshot)
+{
+	return find_converted(relation, snapshot) == NULL;
+}
+
+/* Prepares to skip and prefetch steps.  It waits for the second, since a query may want only one. */
 static void
-prefetch_steps(LakeScan *scan)
+look_ahead(LakeScan *scan)
 {
 	ChangelogScan *changes = scan->changes;
-	const ChangePart *part = changes->part;
 	const LakeRelation *relation = scan->version.relation;
+	const LineageStep rest = {changes->part->before_id, changes->part->version_id};
+	bool		reads_files = scan->binding.column_count > 0 || scan->binding.predicate != NULL;
 	SnapshotLineage lineage = {0};
 
-	if (changes->steps_begun == 2)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(changes->ahead_context);
-		const Predicate *predicate = scan->binding.predicate;
-
-		changes->window = step_window_create(lake_current_arena(), relation->table, relation->store,
-											 scan->binding.column_count > 0 || predicate != NULL,
-											 changes->series.predicate);
-		MemoryContextSwitchTo(caller);
-		if (changes->window != NULL)
-			lineage = table_lineage(lake_current_arena(), relation->table, relation->store,
-									part->before_id, part->version_id);
-	}
+	changes->quiet = quiet_steps_create(&changes->series, rest, has_same_types, relation);
+	changes->window = step_window_create(changes->series.arena, relation->table, relation->store,
+										 reads_files, changes->series.predicate);
+	if (changes->window != NULL)
+		lineage = table_lineage(lake_current_arena(), relation->table, relation->store,
+								rest.before_id, rest.after_id);
 	for (size_t i = 0; i < lineage.count; i++)
 		step_window_add(changes->window, lineage.steps[i]);
-	step_window_advance(changes->window, part->after_id);
+}
+
+/* The arguments and the result of net_plan_around_rewrites() */
+typedef struct NetPlanning
+{
+	ChangeSeries series;
+	const LakeSnapshot *before;
+	const LakeSnapshot *after;
+	const ChangePlan *plan;
+} NetPlanning;
+
+static void
+plan_around_rewrites(void *arg)
+{
+	NetPlanning *net = arg;
+
+	net->plan = net_plan_around_rewrites(net->series.arena, &net->series, net->before,
+										 net->after, net->plan);
+}
+
+static bool
+is_missing_file(int sqlstate)
+{
+	return sqlstate == ERRCODE_UNDEFINED_FILE;
+}
+
+static bool
+has_metadata_column(const LakeRelation *relation)
+{
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		const LakeField *field = relation->columns[i].field;
+
+		if (field != NULL && field->id > LAKE_MAX_USER_FIELD_ID)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns the files to read for a step.  Net changes omit the compactions in their range, unless
+ * the files of the snapshots in between have been deleted.
+ */
+static const ChangePlan *
+plan_step(ChangelogScan *changes, const LakeRelation *relation, LineageStep step)
+{
+	static const ChangePlan no_changes;
+	NetPlanning net = {changes->series};
+
+	if (quiet_steps_contain(changes->quiet, step))
+		return &no_changes;
+	step_window_advance(changes->window, step.after_id);
+	net.before = find_snapshot(relation, step.before_id);
+	net.after = find_snapshot(relation, step.after_id);
+	check_types(relation, net.before, net.after);
+	check_types(relation, net.after, net.before);
+	net.plan = table_plan_step(lake_current_arena(), &changes->series, net.before, net.after);
+	if (!net_plan_may_shrink(net.plan, net.before, net.after) || has_metadata_column(relation))
+		return net.plan;
+	net.series.arena = lake_arena_create(lake_current_arena(), "lake net changes");
+	net.series.state = NULL;
+	if (!lake_try_in_place(plan_around_rewrites, &net, is_missing_file))
+		lake_arena_destroy(net.series.arena);
+	return net.plan;
 }
 
 /* Plans the files that differ between the current part's snapshots. */
@@ -354,24 +423,19 @@ begin_step(LakeScan *scan)
 	LakeRelation *relation = scan->version.relation;
 	uint64		bytes_before = relation->store->counters.bytes_read;
 	ChangeMatching *matching = &changes->matching;
-	const LakeSnapshot *before;
-	const LakeSnapshot *after;
 	MemoryContext old_context;
 
 	forget_step(changes);
 	old_context = MemoryContextSwitchTo(changes->step_context);
 	if (changes->steps_begun++ == 0)
 		begin_series(scan);
-	prefetch_steps(scan);
-	before = find_snapshot(relation, part->before_id);
-	after = find_snapshot(relation, part->after_id);
-	check_types(relation, before, after);
-	check_types(relation, after, before);
+	if (changes->steps_begun == 2)
+		look_ahead(scan);
 	memset(matching, 0, sizeof *matching);
 	matching->relation = relation;
 	matching->context = changes->step_context;
 	matching->predicate = changes->series.predicate;
-	changes->plan = table_plan_step(lake_current_arena(), &changes->series, before, after);
+	changes->plan = plan_step(changes, relation, (LineageStep) {part->before_id, part->after_id});
 	matching->source_count = changes->plan->file_count;
 	matching->sources = palloc0(sizeof *matching->sources *
 								(matching->source_count + 1));
@@ -402,7 +466,7 @@ read_ahead(ChangelogScan *changes)
 {
 	if (changes->ahead == NULL)
 		changes->ahead = changelog_ahead_create(changes->ahead_context);
-	changelog_ahead_apply(changes->ahead, changes->part, &changes->matching);
+	changelog_ahead_apply(changes->ahead, changes->part, &changes->matching, changes->quiet);
 	changes->has_read_ahead = true;
 }
 
