@@ -449,11 +449,18 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 static CacheEntry *
 find_value(const LakeCache *cache, const void *value)
 {
-	CacheEntry *entry = cache->newest;
+	CacheEntry *newer = cache->newest;
 
-	while (entry != NULL && entry->value != value)
-		entry = entry->older;
-	return entry;
+	/* An entry that has just been added can be at either end. */
+	for (CacheEntry *older = cache->oldest; older != NULL; older = older->newer)
+	{
+		if (newer->value == value)
+			return newer;
+		if (older->value == value)
+			return older;
+		newer = newer->older;
+	}
+	return NULL;
 }
 
 void

@@ -17,7 +17,6 @@
 #include "access/table.h"
 #include "catalog/pg_authid.h"
 #include "foreign/foreign.h"
-#include "lib/ilist.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -29,6 +28,7 @@
 #include "pg/catalog/confinement.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/list_buckets.h"
 #include "pg/util/runtime_pg.h"
 
 /* Attribute numbers in lake.table_directories */
@@ -48,7 +48,8 @@ typedef struct Confinement
 	int			recorded;		/* the length of that directory's record */
 } Confinement;
 
-static dlist_head stores = DLIST_STATIC_INIT(stores);
+/* All Confinements, by directory */
+static ListBuckets stores;
 
 /* ---- the record ---- */
 
@@ -275,7 +276,7 @@ confinement_attach(ObjectStore *store, const LakeServerOptions *server,
 		self->managed.name = lake_strdup(store->arena, table->table);
 	}
 	lake_defer(store->arena, detach, self);
-	dlist_push_head(&stores, &self->node);
+	dlist_push_head(bucket_of_text(&stores, self->directory), &self->node);
 	store->confinement = self;
 }
 
@@ -301,7 +302,11 @@ confinement_apply(ObjectStore *store, const char *directory)
 	if (self == NULL)
 		return;
 	if (store->limit == NULL)
+	{
 		self->directory = lake_strdup(store->arena, directory);
+		dlist_delete(&self->node);
+		dlist_push_head(bucket_of_text(&stores, directory), &self->node);
+	}
 	record = find_record(self->server, self->owner, self->directory);
 	if (store->limit == NULL)
 		set_limit(self, record);
@@ -312,7 +317,7 @@ confinement_apply(ObjectStore *store, const char *directory)
 	 * The record may have grown, and a transaction passes new versions to its
 	 * older stores, for example to check for conflicts.
 	 */
-	dlist_foreach(iter, &stores)
+	dlist_foreach(iter, bucket_of_text(&stores, self->directory))
 	{
 		Confinement *other = dlist_container(Confinement, node, iter.cur);
 

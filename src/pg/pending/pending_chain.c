@@ -38,6 +38,7 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_keys.h"
+#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/spill.h"
@@ -295,14 +296,6 @@ build_commits(Chain *chain, CommitOptions *options)
 	return false;
 }
 
-/* Replaces a log in pending_tables. */
-static void
-replace_log(PendingTable *old, PendingTable *new)
-{
-	dlist_insert_after(&old->node, &new->node);
-	dlist_delete(&old->node);
-}
-
 /*
  * Seals the log and creates its successor on the chain's head.  If this is
  * inlined into a PG_TRY block, gcc 14 warns of a clobbered variable.
@@ -331,7 +324,7 @@ begin_next_log(const Chain *chain, const LakeRelation *relation, size_t mark)
 	pin = lake_relation_pin(next->relation);
 	pin_replace(&pin);
 	table->link.is_sealed = true;
-	replace_log(table, next);
+	pending_list_replace(table, next);
 	return next;
 }
 
@@ -398,6 +391,6 @@ pending_resume_log(PendingTable *table)
 	pin_release(table->key);
 	previous->link.is_sealed = false;
 	previous->link.superseded = NIL;
-	replace_log(table, previous);
+	pending_list_replace(table, previous);
 	return previous;
 }

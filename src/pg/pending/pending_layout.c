@@ -21,6 +21,7 @@
 #include "compute/predicate.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_list.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
@@ -251,6 +252,7 @@ release_writer(void *arg)
 		return;
 	hold->table->users.active_writes--;
 	hold->table->users.active_deletes -= hold->deletes;
+	pending_active_deletes -= hold->deletes;
 }
 
 void
@@ -267,4 +269,5 @@ pending_hold_writer(PendingTable *table, PendingUse use)
 	table->users.active_writes++;
 	table->users.started_writes++;
 	table->users.active_deletes += hold->deletes;
+	pending_active_deletes += hold->deletes;
 }

@@ -21,6 +21,7 @@
 
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
+#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
@@ -66,6 +67,8 @@ rename_relation(const LakeRelation *relation, const LogName *name)
 static void
 rename_logs(PendingTable *table, const LogName *name)
 {
+	if (table != NULL)
+		pending_list_rename(table, name->key);
 	for (; table != NULL; table = table->previous)
 	{
 		ListCell   *cell;
@@ -184,6 +187,6 @@ pending_discard_dropped(void)
 			continue;
 		pending_cancel_writer(table);
 		uncommitted_discard_since(pending_store(table)->uncommitted, 0);
-		dlist_delete(&table->node);
+		pending_list_remove(table);
 	}
 }

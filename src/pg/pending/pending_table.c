@@ -11,11 +11,11 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "io/uncommitted_files.h"
+#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_table.h"
 #include "pg/util/runtime_pg.h"
 #include "table/handle.h"
 
-dlist_head	pending_tables = DLIST_STATIC_INIT(pending_tables);
 uint64		pending_transaction = 0;
 
 void *
@@ -63,16 +63,7 @@ pending_get(const LakeRelation *relation)
 PendingTable *
 pending_find_key(const char *key)
 {
-	dlist_iter	iter;
-
-	dlist_foreach(iter, &pending_tables)
-	{
-		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
-
-		if (strcmp(table->key, key) == 0)
-			return table;
-	}
-	return NULL;
+	return pending_list_find(key);
 }
 
 const LakeRelation *
@@ -146,7 +137,7 @@ pending_rows(PendingTable *table)
 void
 pending_forget(void)
 {
-	dlist_init(&pending_tables);
+	pending_list_clear();
 	pending_transaction++;
 }
 

@@ -36,6 +36,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/relation/pin.h"
+#include "pg/util/list_buckets.h"
 #include "pg/util/runtime_pg.h"
 
 /*
@@ -97,6 +98,7 @@ static List *scanned_keys = NIL;
 typedef struct WritePin
 {
 	dlist_node	node;
+	dlist_node	key_node;		/* in kept_by_key */
 	MemoryContext context;		/* owns this struct, so that exception blocks
 								 * in a loop do not leak memory */
 	PinInfo    *pin;
@@ -105,6 +107,9 @@ typedef struct WritePin
 
 /* All WritePins, newest first, under TopTransactionContext. */
 static dlist_head kept_pins = DLIST_STATIC_INIT(kept_pins);
+
+/* The same by key, each table's newest first */
+static ListBuckets kept_by_key;
 
 /* Unregisters our snapshots before commit would report them as leaked. */
 static void
@@ -123,6 +128,16 @@ release_snapshots(void)
 	}
 }
 
+/* Empties kept_by_key. */
+static void
+unlink_keys(void)
+{
+	dlist_iter	iter;
+
+	dlist_foreach(iter, &kept_pins)
+		dlist_delete(&dlist_container(WritePin, node, iter.cur)->key_node);
+}
+
 /* Transaction callback.  The pins are freed with TopTransactionContext. */
 static void
 pin_xact_callback(XactEvent event, void *arg)
@@ -135,6 +150,7 @@ pin_xact_callback(XactEvent event, void *arg)
 		case XACT_EVENT_PARALLEL_COMMIT:
 		case XACT_EVENT_PARALLEL_ABORT:
 			dlist_init(&pins);
+			unlink_keys();
 			dlist_init(&kept_pins);
 			last_mark = 0;
 			epoch++;
@@ -225,9 +241,9 @@ find_kept(const char *key)
 {
 	dlist_iter	iter;
 
-	dlist_foreach(iter, &kept_pins)
+	dlist_foreach(iter, bucket_of_text(&kept_by_key, key))
 	{
-		WritePin   *kept = dlist_container(WritePin, node, iter.cur);
+		WritePin   *kept = dlist_container(WritePin, key_node, iter.cur);
 
 		if (strcmp(kept->pin->key, key) == 0)
 			return kept;
@@ -259,6 +275,7 @@ keep_pin(const PinInfo *pin)
 	kept->pin->is_transaction = true;
 	MemoryContextSwitchTo(caller);
 	dlist_push_head(&kept_pins, &kept->node);
+	dlist_push_head(bucket_of_text(&kept_by_key, pin->key), &kept->key_node);
 	return kept;
 }
 
@@ -296,6 +313,7 @@ pin_move(const PinInfo *pin)
 
 	kept->snapshot = old->snapshot;
 	dlist_delete(&old->node);
+	dlist_delete(&old->key_node);
 	MemoryContextDelete(old->context);
 }
 
@@ -307,6 +325,7 @@ pin_release(const char *key)
 	if (kept == NULL)
 		return;
 	dlist_delete(&kept->node);
+	dlist_delete(&kept->key_node);
 	if (kept->snapshot != NULL)
 		UnregisterSnapshotFromOwner(kept->snapshot,
 									TopTransactionResourceOwner);
@@ -325,11 +344,13 @@ pin_exchange(const char *a, const char *b)
 	dlist_iter	iter;
 	ListCell   *cell;
 
+	unlink_keys();
 	dlist_foreach(iter, &kept_pins)
 	{
-		PinInfo    *pin = dlist_container(WritePin, node, iter.cur)->pin;
+		WritePin   *kept = dlist_container(WritePin, node, iter.cur);
 
-		pin->key = exchange_key(pin->key, a, b);
+		kept->pin->key = exchange_key(kept->pin->key, a, b);
+		dlist_push_tail(bucket_of_text(&kept_by_key, kept->pin->key), &kept->key_node);
 	}
 	foreach(cell, scanned_keys)
 		lfirst(cell) = (void *) exchange_key(lfirst(cell), a, b);

@@ -21,6 +21,7 @@
 #include "pg/config/selector.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_log.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/replica.h"
@@ -390,12 +391,15 @@ check_catalog(PendingTable *table)
 	Catalog    *catalog = table->relation->catalog;
 	dlist_iter	iter;
 
-	dlist_foreach(iter, &pending_tables)
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 	{
-		const PendingTable *other = dlist_container(PendingTable, node, iter.cur);
+		dlist_foreach(iter, &pending_tables)
+		{
+			const PendingTable *other = dlist_container(PendingTable, node, iter.cur);
 
-		if (other != table && pending_has_changes(other))
-			external_commit_check_pair(other->relation, table->relation);
+			if (other != table && pending_has_changes(other))
+				external_commit_check_pair(other->relation, table->relation);
+		}
 	}
 	if (table->is_checked || table->previous != NULL)
 		return;
@@ -496,7 +500,7 @@ begin_use(const LakeRelation *relation, PendingUse use, bool may_copy)
 	if (table == NULL)
 	{
 		table = pending_create(relation, NULL);
-		dlist_push_tail(&pending_tables, &table->node);
+		pending_list_add(table);
 	}
 	check_same_access(table, relation);
 	table->users.mixes_tables |= table->relation->relid != relation->relid;

@@ -31,6 +31,7 @@
 #include "utils/resowner.h"
 
 #include "pg/config/guc.h"
+#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_table.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/writer_lock.h"
@@ -83,12 +84,15 @@ writer_lock_start_query(const PlannedStmt *plan)
 	if (IsInParallelMode() || RecoveryInProgress())
 		return;
 	/* A query nested in an UPDATE or DELETE might rebase its log. */
-	dlist_foreach(iter, &pending_tables)
+	if (pending_active_deletes > 0 && !IsolationUsesXactSnapshot())
 	{
-		const PendingTable *table = dlist_container(PendingTable, node, iter.cur);
+		dlist_foreach(iter, &pending_tables)
+		{
+			const PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
-		if (table->users.active_deletes > 0 && !IsolationUsesXactSnapshot())
-			(void) writer_lock_share(table->key);
+			if (table->users.active_deletes > 0)
+				(void) writer_lock_share(table->key);
+		}
 	}
 	if (!IsolationIsSerializable())
 		return;

@@ -55,6 +55,7 @@ typedef struct Adjustment
 
 int			memory_budget_kb = 1280 * 1024;
 Size		memory_budget_credit = SAMPLE_BYTES;
+bool		memory_budget_starts_small = false;
 const char	memory_budget_ident[] = "lakefdw";
 
 static Size until_measurement;

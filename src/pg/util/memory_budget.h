@@ -14,6 +14,9 @@ extern int	memory_budget_kb;
 /* Bytes that can be requested before the next call of the slow path */
 extern Size memory_budget_credit;
 
+/* Should new arenas begin with a small block?  That saves memory, but costs more calls of malloc. */
+extern bool memory_budget_starts_small;
+
 /* The identifier of memory contexts that lake_arena_create() has created */
 extern const char memory_budget_ident[];
 

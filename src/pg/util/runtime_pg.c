@@ -210,10 +210,13 @@ lake_arena_create(LakeArena *parent, const char *name)
 {
 	MemoryContext parent_context = parent == NULL ?
 		CurrentMemoryContext : context_of(parent);
+	Size		first_block = memory_budget_starts_small ?
+		ALLOCSET_SMALL_INITSIZE : ALLOCSET_DEFAULT_INITSIZE;
 	MemoryContext context;
 
-	lake_arena_expect(lake_arena_of(parent_context), ALLOCSET_DEFAULT_INITSIZE);
-	context = AllocSetContextCreateInternal(parent_context, name, ALLOCSET_DEFAULT_SIZES);
+	lake_arena_expect(lake_arena_of(parent_context), first_block);
+	context = AllocSetContextCreateInternal(parent_context, name, ALLOCSET_DEFAULT_MINSIZE,
+											first_block, ALLOCSET_DEFAULT_MAXSIZE);
 	context->ident = memory_budget_ident;
 	return lake_arena_of(context);
 }
