@@ -8,7 +8,7 @@
 #include "base/hash.h"
 #include "runtime/interrupts.h"
 
-#define FIRST_CAPACITY 64
+#define FIRST_CAPACITY 8
 
 /* The seed is an address, which the author of a file cannot predict. */
 static uint64_t

@@ -604,6 +604,8 @@ data_writer_finish(DataWriter *writer, int *count)
 		write_sorted(writer);
 	files = open_files_finish(&writer->files, count);
 	lake_arena_destroy(writer->scratch);
+	lake_free(writer->arena, writer->numbers);
+	lake_free(writer->arena, writer->sorted);
 	return files;
 }
 

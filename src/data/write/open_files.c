@@ -12,6 +12,7 @@
 #include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "io/uncommitted_files.h"
+#include "parquet/write/writer_state.h"
 #include "runtime/array.h"
 
 /* Iceberg's defaults for the Bloom filters that a table property requests */
@@ -78,7 +79,7 @@ set_parquet_options(OpenFiles *set)
 
 	set->parquet = (ParquetWriterOptions)
 	{
-		.workspace = parquet_workspace_create(set->arena),
+		.workspace = parquet_workspace_create(lake_arena_create(set->arena, "Parquet workspace")),
 			.codec = write->codec, .level = write->level,
 			.row_group_bytes = write->row_group_bytes,
 			.page_bytes = write->page_bytes, .page_rows = write->page_rows,
@@ -293,6 +294,8 @@ open_files_finish(OpenFiles *set, int *count)
 		lake_check_interrupts();
 		open_files_close(set, open_files_partition(set, i));
 	}
+	/* The list of files can last much longer than the compressor is needed. */
+	lake_arena_destroy(set->parquet.workspace->arena);
 	*count = (int) set->files.count;
 	return (const WrittenFile *const *) set->files.items;
 }

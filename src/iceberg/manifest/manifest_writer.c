@@ -130,6 +130,7 @@ static const Column file_columns[] = {
 struct ManifestWriter
 {
 	LakeArena  *arena;
+	LakeArena  *file_arena;		/* destroyed once the file is written */
 	int			format_version;
 	const LakePartitionSpec *spec;
 	OutputFile *output;
@@ -182,7 +183,7 @@ record_type(LakeArena *arena, const ManifestWriter *writer, const char *name,
 static const char *
 entry_schema(const ManifestWriter *writer)
 {
-	LakeArena  *scratch = lake_arena_create(writer->arena, "manifest schema");
+	LakeArena  *scratch = lake_arena_create(writer->file_arena, "manifest schema");
 	LakeJson   *file = record_type(scratch, writer, "r2", file_columns,
 								   LENGTH(file_columns));
 	LakeJson   *entry = record_type(scratch, writer, "manifest_entry", entry_columns,
@@ -190,7 +191,7 @@ entry_schema(const ManifestWriter *writer)
 	const char *text;
 
 	avro_schema_field(entry, "data_file", 2, file, false);
-	text = json_to_cstring(writer->arena, entry);
+	text = json_to_cstring(writer->file_arena, entry);
 	lake_arena_destroy(scratch);
 	return text;
 }
@@ -199,7 +200,7 @@ static void
 begin_file(ManifestWriter *writer, const LakeSchema *schema, LakeCodec codec,
 		   int32_t level)
 {
-	LakeArena  *arena = writer->arena;
+	LakeArena  *arena = writer->file_arena;
 	const KeyValue header[] = {
 		{"schema", lake_schema_to_text(arena, schema)},
 		{"schema-id", lake_printf(arena, "%d", schema->id)},
@@ -231,6 +232,7 @@ manifest_writer_create(LakeArena *arena, ObjectStore *store,
 	if (has_deletes && format_version == 1)
 		lake_throw(LAKE_ERROR_INTERNAL, "format version 1 does not support delete files");
 	writer->arena = arena;
+	writer->file_arena = lake_arena_create(arena, "manifest writing");
 	writer->format_version = format_version;
 	writer->spec = spec;
 	file->path = lake_strdup(arena, location);
@@ -586,6 +588,7 @@ manifest_writer_finish(ManifestWriter *writer)
 	lake_context_push(&context, "writing manifest", file->path);
 	avro_writer_finish(writer->avro);
 	lake_output_finish(writer->output);
+	lake_arena_destroy(writer->file_arena);
 	lake_context_pop(&context);
 	file->length = (int64_t) lake_output_size(writer->output);
 	lake_assert(file->length > 0 && file->added_files >= 0 && file->existing_files >= 0);

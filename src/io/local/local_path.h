@@ -17,8 +17,8 @@
 /* A directory and its path with symbolic links resolved. */
 typedef struct ResolvedDirectory
 {
-	char		path[PATH_MAX];
-	char		real[PATH_MAX];
+	const char *real;			/* follows path, in the same allocation */
+	char		path[];
 } ResolvedDirectory;
 
 typedef struct LocalStore

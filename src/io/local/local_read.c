@@ -253,6 +253,22 @@ is_real_sibling(const char *path, const char *real)
 		lstat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
+/* Replaces the cached directory, and returns the copy of its real path. */
+static const char *
+remember_directory(LocalStore *local, const char *path, const char *real)
+{
+	size_t		path_size = strlen(path) + 1;
+	ResolvedDirectory *cached = lake_alloc_raw(local->arena,
+											   sizeof *cached + path_size + strlen(real) + 1);
+
+	memcpy(cached->path, path, path_size);
+	cached->real = strcpy(cached->path + path_size, real);
+	if (local->last_directory != NULL)
+		lake_free(local->arena, local->last_directory);
+	local->last_directory = cached;
+	return cached->real;
+}
+
 /*
  * Returns the real path of the directory named by the first len bytes of path,
  * or NULL if it is absent or not allowed.  The last result is cached.
@@ -260,31 +276,28 @@ is_real_sibling(const char *path, const char *real)
 static const char *
 resolve_directory(LocalStore *local, const char *path, size_t len)
 {
-	ResolvedDirectory *cached = local->last_directory;
+	const ResolvedDirectory *cached = local->last_directory;
+	char		directory[PATH_MAX];
+	char		real[PATH_MAX];
 	StoreError	error;
 	int			fd;
 	bool		is_allowed;
 
-	if (cached == NULL)
-		cached = lake_alloc(local->arena, sizeof *cached);
-	else if (strncmp(cached->path, path, len) == 0 && cached->path[len] == '\0')
+	if (cached != NULL && strncmp(cached->path, path, len) == 0 && cached->path[len] == '\0')
 		return cached->real;
-	local->last_directory = cached;
-	memcpy(cached->path, path, len);
-	cached->path[len] = '\0';
+	memcpy(directory, path, len);
+	directory[len] = '\0';
 
-	if (is_real_sibling(cached->path, cached->real) && local_may_read(local, cached->path))
-		return strcpy(cached->real, cached->path);
+	if (cached != NULL && is_real_sibling(directory, cached->real) &&
+		local_may_read(local, directory))
+		return remember_directory(local, directory, directory);
 
 	/* realpath() would make a system call for each component. */
-	fd = local_open_path(cached->path);
-	is_allowed = fd >= 0 && local_check_fd(local, fd, cached->path, cached->real, &error);
+	fd = local_open_path(directory);
+	is_allowed = fd >= 0 && local_check_fd(local, fd, directory, real, &error);
 	if (fd >= 0)
 		close(fd);
-	if (is_allowed)
-		return cached->real;
-	cached->path[0] = cached->real[0] = '\0';
-	return NULL;
+	return is_allowed ? remember_directory(local, directory, real) : NULL;
 }
 
 /*

@@ -100,6 +100,21 @@ inserter_get(Oid relid, Oid user, Snapshot snapshot)
 	return inserter != NULL ? inserter : create_inserter(relid, user, snapshot);
 }
 
+void
+inserter_release(Oid relid)
+{
+	const char *key = lake_relation_key(relid);
+	PendingTable *table = key == NULL ? NULL : pending_find_key(key);
+
+	while (table != NULL && table->inserters != NULL && table->inserters->refcount == 0)
+	{
+		Inserter   *inserter = table->inserters;
+
+		table->inserters = inserter->next;
+		MemoryContextDelete(inserter->context);
+	}
+}
+
 bool
 inserter_discard_row(const Inserter *inserter)
 {

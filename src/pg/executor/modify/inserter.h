@@ -35,6 +35,9 @@ struct Inserter
  */
 extern Inserter *inserter_get(Oid relid, Oid user, Snapshot snapshot);
 
+/* Frees the unused inserters of a foreign table, which the transaction will not insert into again. */
+extern void inserter_release(Oid relid);
+
 /* Buffers a row of the foreign table.  The caller must then call pending_rows_added(). */
 static inline void
 inserter_append(const Inserter *inserter, TupleTableSlot *row)

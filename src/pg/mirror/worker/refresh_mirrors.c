@@ -29,10 +29,12 @@
 #include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
+#include "pg/executor/modify/inserter.h"
 #include "pg/functions/change_table.h"
 #include "pg/maintenance/maintenance_records.h"
 #include "pg/maintenance/maintenance_step.h"
@@ -239,6 +241,20 @@ refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 		MemoryContextStrdup(pass->context, trouble.message);
 }
 
+/* Calls refresh_member(), and frees all that the commit does not need, since a group can be large. */
+static void
+refresh_and_free(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "mirror refresh",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+
+	refresh_member(pass, mirror, snapshot);
+	inserter_release(mirror->target);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+}
+
 /*
  * Replaces the step's lock_timeout with the caller's, except in a worker.  A user's call must not
  * fail just because the worker is busy with the mirror.
@@ -291,7 +307,7 @@ refresh_group(void *arg)
 	{
 		set_current(pass, list_nth(pass->group, foreach_current_index(cell)));
 		if (lfirst(cell) != NULL)
-			refresh_member(pass, lfirst(cell), snapshot);
+			refresh_and_free(pass, lfirst(cell), snapshot);
 	}
 	UnregisterSnapshot(snapshot);
 	progress_phase("committing");
