@@ -33,6 +33,9 @@
 /* Superseded versions that stay cached; the next one is built from the latest. */
 #define KEPT_VERSIONS	2
 
+/* Only the versions declared last are searched for those.  The rest are left to the size limit. */
+#define SEARCHED_VERSIONS 200
+
 typedef struct CacheEntry CacheEntry;
 
 /* These lists spare each commit a search of the whole cache. */
@@ -552,8 +555,9 @@ find_superseded(LakeCache *cache, const CacheEntry *latest)
 {
 	int			count = 0;
 	bool		keeps_parts = false;
+	CacheEntry *entry = cache->versions;
 
-	for (CacheEntry *entry = cache->versions; entry != NULL; entry = entry->next[LIST_VERSIONS])
+	for (int i = 0; entry != NULL && i < SEARCHED_VERSIONS; i++, entry = entry->next[LIST_VERSIONS])
 	{
 		if (entry == latest || entry->supersedes != latest->supersedes ||
 			!latest->supersedes(latest->value, entry->value))
