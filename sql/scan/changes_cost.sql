@@ -69,12 +69,15 @@ SELECT rel, bool_and(agrees(rel, previous, id, false)) FROM (SELECT *, lag(id) O
 SELECT rel, counter('Cache Hits', listing(rel, 80)) < 6 * counter('Cache Hits', listing(rel, 20)) FROM versions WHERE n = 0;
 
 -- A search for one key visits only the commits that concern its files.
-SELECT counter('Cache Hits', listing('v2', 80) || ' WHERE ("row").id = 205'), counter('Cache Hits', listing('v2', 80));
 CREATE TABLE all_changes AS SELECT * FROM lake.changes(NULL::v2);
 SELECT count(*), bool_and(
     ARRAY(SELECT c::text FROM lake.changes(NULL::v2) c WHERE ("row").id = key ORDER BY 1) =
     ARRAY(SELECT c::text FROM all_changes c WHERE ("row").id = key ORDER BY 1))
   FROM generate_series(0, 820, 35) key;
+SELECT regexp_replace(manifest_list, '^file:', '') AS gone FROM lake.snapshots('v2') JOIN versions ON id = snapshot_id WHERE rel = 'v2' AND n = 60 \gset
+\setenv GONE :gone
+\! rm "$GONE"
+SELECT rows_after(listing('v2', 80), '("row").id = 205'), left(attempt(listing('v2', 80)), 5);
 
 -- A Delta commit can remove a file that is not live, repeat one that is, and omit the size of one that it removes.
 CALL make_delta('odd');

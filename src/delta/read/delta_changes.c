@@ -23,12 +23,13 @@ typedef struct FileIndex
 	LakeArena  *holder;			/* owns the rest, and pins the first version */
 	int64_t		version;		/* -1 if the index is invalid */
 	BytesPool	pool;
-	BytesMap	by_key;			/* logical_file_key() -> DeltaFileSource, which
-								 * is zeroed once the file is removed */
+	BytesMap	by_key;			/* logical_file_key() -> DeltaFileSource,
+								 * which is zeroed once the file is removed */
 	int64_t		actions_left;	/* until it is built anew */
 } FileIndex;
 
-typedef LAKE_ARRAY(DeltaFileSource) SourceList;
+typedef LAKE_ARRAY(DeltaFileSource)
+SourceList;
 
 /* The files that some commits mention, as they were before and after them */
 typedef struct Mentioned

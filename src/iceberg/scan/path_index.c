@@ -21,8 +21,8 @@ struct PathIndex
 {
 	size_t		file_count;		/* these two are those of the contents */
 	size_t		delete_count;
-	LAKE_ARRAY(IndexEntry) entries; /* sorted by hash */
-	LAKE_ARRAY(uint32_t) broad; /* delete files that name no single data file */
+	LAKE_ARRAY(IndexEntry) entries;	/* sorted by hash */
+	LAKE_ARRAY(uint32_t) broad;		/* delete files that name no single data file */
 };
 
 COMPARE_BY_NUMBER(compare_entries, IndexEntry, hash);

@@ -46,8 +46,8 @@ typedef struct Planner
 	size_t		wanted_count;
 	TaskFilter *filter;			/* instead of a predicate, or NULL */
 	ManifestMemo *memo;			/* or NULL */
-	PathSet    *paths;			/* the data files that matter, or NULL for all;
-								 * needs a memo */
+	PathSet    *paths;			/* the data files that matter, or NULL for
+								 * all; needs a memo */
 	bool		bypasses_cache;
 	LAKE_ARRAY(LakeBounds) bounds;	/* of it for each task, in arena */
 	LakeBuffer	columns;		/* BoundsColumn for it and the predicate's */

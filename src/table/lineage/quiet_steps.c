@@ -107,7 +107,7 @@ mark_deletes(QuietSteps *quiet, Run run, const DeleteFile *deletes)
 	const StepTraits *traits = quiet->traits;
 	size_t		found = run.first +
 		LOWER_BOUND(size_t, i, run.end - run.first,
-					traits[run.first + i].sequence_number < deletes->sequence_number);
+				traits[run.first + i].sequence_number < deletes->sequence_number);
 
 	if (found == run.end || traits[found].sequence_number != deletes->sequence_number)
 		return false;
