@@ -28,14 +28,11 @@ typedef struct FileIndex
 	int64_t		actions_left;	/* until it is built anew */
 } FileIndex;
 
-typedef LAKE_ARRAY(DeltaFileSource)
-SourceList;
-
 /* The files that some commits mention, as they were before and after them */
 typedef struct Mentioned
 {
-	SourceList	old;
-	SourceList	new;
+	LAKE_ARRAY(DeltaFileSource) old;
+	LAKE_ARRAY(DeltaFileSource) new;
 } Mentioned;
 
 /* Finds or adds a file. */
@@ -136,12 +133,12 @@ index_at(ChangeSeries *series, LakeArena *scratch, int64_t version)
 
 static const ScanPlan *
 plan_sources(LakeArena *arena, const ChangeSeries *series, const LakeSnapshot *snapshot,
-			 const SourceList *sources)
+			 const DeltaFileSource *sources, size_t count)
 {
 	const DeltaTable *version = delta_get_version(arena, delta_table(series->table), series->store,
 												  snapshot->id);
 
-	return delta_plan_files(arena, delta_table_part(arena, version, sources->items, sources->count),
+	return delta_plan_files(arena, delta_table_part(arena, version, sources, count),
 							series->predicate);
 }
 
@@ -159,8 +156,14 @@ delta_plan_step(LakeArena *arena, ChangeSeries *series, const LakeSnapshot *befo
 
 		if (apply_commits(index_at(series, scratch, before->id), series, scratch, after->id,
 						  &mentioned))
-			plan = change_plan_compare(arena, plan_sources(arena, series, before, &mentioned.old),
-									   plan_sources(arena, series, after, &mentioned.new));
+		{
+			const ScanPlan *old = plan_sources(arena, series, before, mentioned.old.items,
+											   mentioned.old.count);
+			const ScanPlan *new = plan_sources(arena, series, after, mentioned.new.items,
+											   mentioned.new.count);
+
+			plan = change_plan_compare(arena, old, new);
+		}
 		lake_arena_destroy(scratch);
 	}
 	return plan != NULL ? plan :

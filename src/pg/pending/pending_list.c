@@ -19,7 +19,6 @@ typedef struct KeyEntry
 	PendingTable *table;
 } KeyEntry;
 
-dlist_head	pending_tables = DLIST_STATIC_INIT(pending_tables);
 int			pending_active_deletes = 0;
 
 static ListBuckets by_key;

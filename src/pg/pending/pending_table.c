@@ -16,6 +16,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/handle.h"
 
+dlist_head	pending_tables = DLIST_STATIC_INIT(pending_tables);
 uint64		pending_transaction = 0;
 
 void *

@@ -105,16 +105,16 @@ static bool
 mark_deletes(QuietSteps *quiet, Run run, const DeleteFile *deletes)
 {
 	const StepTraits *traits = quiet->traits;
-	size_t		found = run.first +
-		LOWER_BOUND(size_t, i, run.end - run.first,
-				traits[run.first + i].sequence_number < deletes->sequence_number);
+	int64_t		number = deletes->sequence_number;
+	size_t		found = run.first + LOWER_BOUND(size_t, i, run.end - run.first,
+												traits[run.first + i].sequence_number < number);
 
-	if (found == run.end || traits[found].sequence_number != deletes->sequence_number)
+	if (found == run.end || traits[found].sequence_number != number)
 		return false;
 
 	/* A deletion vector hides the position deletes of earlier steps. */
 	for (size_t i = deletes->kind == DELETE_VECTOR ? run.first : found;
-		 i < run.end && traits[i].sequence_number <= deletes->sequence_number; i++)
+		 i < run.end && traits[i].sequence_number <= number; i++)
 		quiet->states[i] = STEP_NEEDED;
 	return true;
 }
