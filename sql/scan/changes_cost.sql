@@ -77,7 +77,7 @@ SELECT count(*), bool_and(
 SELECT regexp_replace(manifest_list, '^file:', '') AS gone FROM lake.snapshots('v2') JOIN versions ON id = snapshot_id WHERE rel = 'v2' AND n = 60 \gset
 \setenv GONE :gone
 \! rm "$GONE"
-SELECT rows_after(listing('v2', 80), '("row").id = 205'), left(attempt(listing('v2', 80)), 5);
+SELECT rows_after(listing('v2', 80), '("row").id = 5'), left(attempt(listing('v2', 80)), 5);
 
 -- A Delta commit can remove a file that is not live, repeat one that is, and omit the size of one that it removes.
 CALL make_delta('odd');

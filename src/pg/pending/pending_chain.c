@@ -38,7 +38,6 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_keys.h"
-#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/spill.h"

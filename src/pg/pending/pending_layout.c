@@ -21,7 +21,6 @@
 #include "compute/predicate.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_layout.h"
-#include "pg/pending/pending_list.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"

@@ -21,7 +21,6 @@
 
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
-#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"

@@ -371,6 +371,20 @@ struct PendingTable
 /* The newest log of each table, in order of first use */
 extern dlist_head pending_tables;
 
+/* The sum of users.active_deletes over all logs */
+extern int	pending_active_deletes;
+
+/* Appends the first log of a table to pending_tables. */
+extern void pending_list_add(PendingTable *table);
+
+/*
+ * These replace a listed log with another one of its chain, set its key, and remove it.  They do
+ * not allocate, so they can run during abort.
+ */
+extern void pending_list_replace(PendingTable *old, PendingTable *new);
+extern void pending_list_rename(PendingTable *table, char *key);
+extern void pending_list_remove(PendingTable *table);
+
 /* Incremented at the end of each transaction, to detect stale references */
 extern uint64 pending_transaction;
 

@@ -21,7 +21,6 @@
 #include "pg/config/selector.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"
-#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_log.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/replica.h"

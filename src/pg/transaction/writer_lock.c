@@ -31,7 +31,6 @@
 #include "utils/resowner.h"
 
 #include "pg/config/guc.h"
-#include "pg/pending/pending_list.h"
 #include "pg/pending/pending_table.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/writer_lock.h"

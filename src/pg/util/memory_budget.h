@@ -14,7 +14,7 @@ extern int	memory_budget_kb;
 /* Bytes that can be requested before the next call of the slow path */
 extern Size memory_budget_credit;
 
-/* Should new arenas begin with a small block?  That saves memory, but costs more calls of malloc. */
+/* Should new arenas begin with a small block?  That saves memory, but calls malloc more often. */
 extern bool memory_budget_starts_small;
 
 /* The identifier of memory contexts that lake_arena_create() has created */

@@ -35,7 +35,7 @@ struct Inserter
  */
 extern Inserter *inserter_get(Oid relid, Oid user, Snapshot snapshot);
 
-/* Frees the unused inserters of a foreign table, which the transaction will not insert into again. */
+/* Frees the unused inserters of a foreign table that the transaction has finished with. */
 extern void inserter_release(Oid relid);
 
 /* Buffers a row of the foreign table.  The caller must then call pending_rows_added(). */

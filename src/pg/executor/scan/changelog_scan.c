@@ -330,7 +330,7 @@ has_same_types(const void *relation, const LakeSnapshot *snapshot)
 	return find_converted(relation, snapshot) == NULL;
 }
 
-/* Prepares to skip and prefetch steps.  It waits for the second, since a query may want only one. */
+/* Prepares to skip and prefetch steps.  This waits for the second, as a query may want one. */
 static void
 look_ahead(LakeScan *scan)
 {

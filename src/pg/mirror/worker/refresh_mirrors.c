@@ -241,7 +241,7 @@ refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 		MemoryContextStrdup(pass->context, trouble.message);
 }
 
-/* Calls refresh_member(), and frees all that the commit does not need, since a group can be large. */
+/* Calls refresh_member(), and frees what the commit does not need, since a group can be large. */
 static void
 refresh_and_free(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 {
