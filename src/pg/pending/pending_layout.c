@@ -251,6 +251,7 @@ release_writer(void *arg)
 		return;
 	hold->table->users.active_writes--;
 	hold->table->users.active_deletes -= hold->deletes;
+	pending_active_deletes -= hold->deletes;
 }
 
 void
@@ -267,4 +268,5 @@ pending_hold_writer(PendingTable *table, PendingUse use)
 	table->users.active_writes++;
 	table->users.started_writes++;
 	table->users.active_deletes += hold->deletes;
+	pending_active_deletes += hold->deletes;
 }

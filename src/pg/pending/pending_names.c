@@ -66,6 +66,8 @@ rename_relation(const LakeRelation *relation, const LogName *name)
 static void
 rename_logs(PendingTable *table, const LogName *name)
 {
+	if (table != NULL)
+		pending_list_rename(table, name->key);
 	for (; table != NULL; table = table->previous)
 	{
 		ListCell   *cell;
@@ -184,6 +186,6 @@ pending_discard_dropped(void)
 			continue;
 		pending_cancel_writer(table);
 		uncommitted_discard_since(pending_store(table)->uncommitted, 0);
-		dlist_delete(&table->node);
+		pending_list_remove(table);
 	}
 }
