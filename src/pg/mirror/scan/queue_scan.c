@@ -156,7 +156,8 @@ map_qual(Node *node, void *arg)
 
 /*
  * Copies quals into a query on the queue or the source.  They are only an optimization, and must
- * not reveal the rows that a security barrier would have removed.  Returns true if it has copied all.
+ * not reveal the rows that a security barrier would have removed.  Returns true if it has
+ * copied all.
  */
 static bool
 add_quals(QueueScan *self, Query *query, SourceRows rows)
