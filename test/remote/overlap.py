@@ -65,6 +65,15 @@ class Hosted(OverlapTest):
                                  ("/snap-", 10, 2), (r"-m\d+\.avro", 10, 2), ("parquet", 12, 1))
         self.assertEqual(rows, [(78,)])
 
+    def test_commits_with_deletes(self):
+        """The search for deleted rows runs ahead of the first batch of commits."""
+        self.create_table(properties='{"write.delete.mode": "merge-on-read"}')
+        self.db.run("INSERT INTO t SELECT i, 1 FROM generate_series(1, 100) i")
+        for i in range(1, 86):
+            self.db.run(f"DELETE FROM t WHERE id = {i}")
+        rows = self.run_together("SELECT count(*) FROM lake.changes(NULL::t)", ("/snap-", 10, 70))
+        self.assertEqual(rows, [(185,)])
+
     def test_large_row_group(self):
         self.create_table(columns="id int, v text",
                           properties='{"write.parquet.compression-codec": "uncompressed"}')

@@ -14,6 +14,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "data/read/excerpt.h"
+#include "data/read/step_window.h"
 #include "data/read/task_difference.h"
 #include "pg/executor/changelog/changelog_ahead.h"
 #include "pg/relation/relation_reader.h"
@@ -130,6 +131,18 @@ add_step(ChangeReadAhead *ahead, const ChangeMatching *matching, LakeArena *aren
 	ahead->end++;
 }
 
+/* Prepares to prefetch the metadata of the steps from the current one up to "end". */
+static StepWindow *
+prefetch_steps(const ChangeReadAhead *ahead, const ChangeSeries *series, size_t end)
+{
+	StepWindow *steps = step_window_create(series->arena, series->table, series->store, false,
+										   series->predicate);
+
+	for (size_t i = ahead->current; i < end; i++)
+		step_window_add(steps, ahead->lineage.steps[i]);
+	return steps;
+}
+
 /* Replaces the window with one that starts at the current step. */
 static void
 fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, QuietSteps *quiet)
@@ -144,6 +157,7 @@ fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, QuietSteps *
 	TaskDifference *difference;
 	TaskReader *reader;
 	size_t		end = Min(ahead->lineage.count, ahead->current + ahead->steps_read * WINDOW_GROWTH);
+	StepWindow *steps = prefetch_steps(ahead, &series, end);
 
 	/* Each step opens the same files. */
 	options.cache_footers = true;
@@ -165,11 +179,16 @@ fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, QuietSteps *
 	/* Leave half of the memory for errors in the estimate. */
 	do
 	{
+		LineageStep step = ahead->lineage.steps[ahead->end];
+
 		CHECK_FOR_INTERRUPTS();
-		if (quiet_steps_contain(quiet, ahead->lineage.steps[ahead->end]))
+		if (quiet_steps_contain(quiet, step))
 			ahead->end++;
 		else
+		{
+			step_window_advance(steps, step.after_id);
 			add_step(ahead, matching, plan, &series, reader, difference);
+		}
 		lake_arena_reset(plan);
 	} while (ahead->end < end &&
 			 lake_arena_size(ahead->window) + ahead->excerpt_bytes < get_hash_memory_limit() / 2);
