@@ -133,3 +133,14 @@ SELECT rel, compared(s) > 40000 FROM starts s;
 SELECT agrees(rel, id, head(rel), true) FROM starts WHERE rel = 'net_dv';
 SELECT bool_and(("row")._file IN (SELECT _file FROM net2))
   FROM lake.changes(NULL::net2, (SELECT id FROM starts WHERE rel = 'net2'), net => true) WHERE _change_type = 'insert';
+
+-- They are also compared if a compaction has lost a dropped column, which a rollback then restores.
+CREATE TABLE restored (id int, v int) USING iceberg WITH (server = 'changes_cost');
+INSERT INTO restored SELECT g, 0 FROM generate_series(1, 20000) g;
+SELECT head('restored') AS whole \gset
+ALTER TABLE restored DROP v;
+SELECT FROM lake.rewrite_data_files('restored', options => '{"rewrite-all": true}');
+INSERT INTO restored VALUES (0);
+SELECT head('restored') AS narrow \gset
+SELECT FROM lake.rollback_to_snapshot('restored', :whole, definition => true);
+SELECT agrees('restored', :whole, :narrow, true);

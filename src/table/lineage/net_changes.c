@@ -137,9 +137,7 @@ check_files_exist(LakeArena *arena, ObjectStore *store, const ChangePlan *plan)
 	{
 		const ScanTask *tasks[] = {plan->files[i].task, plan->files[i].other};
 
-		/* The planning of a merged task has checked its files. */
-		if (tasks[0]->merger == NULL)
-			lake_array_append(&paths, tasks[0]->path);
+		lake_array_append(&paths, tasks[0]->path);
 		for (int j = 0; j < 2 && tasks[j] != NULL; j++)
 		{
 			const DeleteFile *deletes = tasks[j]->delete_count == 1 ? tasks[j]->deletes[0] : NULL;

@@ -6,7 +6,10 @@
 
 #include "table/history.h"
 
-/* Is it worth trying net_plan_around_rewrites() for this plan from before to after? */
+/*
+ * Is it worth trying net_plan_around_rewrites() for this plan from before to after?  It never is if
+ * the plan has no row counts, as in Hudi, whose compactions also change a meta field.
+ */
 extern bool net_plan_may_shrink(const ChangePlan *plan, const LakeSnapshot *before,
 								const LakeSnapshot *after);
 

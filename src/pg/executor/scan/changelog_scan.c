@@ -374,14 +374,20 @@ is_missing_file(int sqlstate)
 	return sqlstate == ERRCODE_UNDEFINED_FILE;
 }
 
+/*
+ * Is a column not in a snapshot's schema?  A compaction of that time does not preserve it, whether
+ * it is a metadata column, or a dropped one that a rollback has restored since.
+ */
 static bool
-has_metadata_column(const LakeRelation *relation)
+has_other_column(const LakeRelation *relation, const LakeSnapshot *snapshot)
 {
+	const LakeSchema *schema = schema_of(relation, snapshot);
+
 	for (int i = 0; i < relation->column_count; i++)
 	{
 		const LakeField *field = relation->columns[i].field;
 
-		if (field != NULL && field->id > LAKE_MAX_USER_FIELD_ID)
+		if (field != NULL && lake_schema_find_id(schema, field->id) == NULL)
 			return true;
 	}
 	return false;
@@ -405,7 +411,8 @@ plan_step(ChangelogScan *changes, const LakeRelation *relation, LineageStep step
 	check_types(relation, net.before, net.after);
 	check_types(relation, net.after, net.before);
 	net.plan = table_plan_step(lake_current_arena(), &changes->series, net.before, net.after);
-	if (!net_plan_may_shrink(net.plan, net.before, net.after) || has_metadata_column(relation))
+	if (!net_plan_may_shrink(net.plan, net.before, net.after) ||
+		has_other_column(relation, net.after))
 		return net.plan;
 	net.series.arena = lake_arena_create(lake_current_arena(), "lake net changes");
 	net.series.state = NULL;
