@@ -44,7 +44,7 @@ CALL create_twins('', $$
 \getenv patterns LAKE_REGEX_PATTERNS
 SELECT count(*) < :patterns / 10, string_agg(d, E'\n') FILTER (WHERE d NOT LIKE 'both fail%')
 FROM (SELECT differences('', format($$ARRAY[(s ~ %1$L)::text, (s !~* %1$L)::text, substring(s FROM %1$L), regexp_match(s, %1$L)::text,
-                                            regexp_replace(s, %1$L, '<\&\1,\2>', 'g')]$$, random_pattern(0)))
+                                            regexp_replace(s, %1$L, '<\&\1,\2>', 'g'), regexp_split_to_array(s, %1$L)::text]$$, random_pattern(0)))
       FROM generate_series(1, :patterns)) s(d);
 
 SELECT differences('', $$s !~ 'ab'$$, $$s ~* 'Ab'$$, $$s ~ '(?i)Ab'$$, $$s ~ ''$$, $$s ~ '('$$, $$s ~ '***=.'$$, $$s ~ 'a{256}'$$, $$s ~ 'a{0}b'$$,
@@ -52,4 +52,5 @@ SELECT differences('', $$s !~ 'ab'$$, $$s ~* 'Ab'$$, $$s ~ '(?i)Ab'$$, $$s ~ ''$
                    $$regexp_like(s, 'a.b')$$, $$regexp_like(s, 'A', 'i')$$, $$regexp_like(s, '^a', 'n')$$, $$regexp_like(s, 'a', 'g')$$,
                    $$regexp_substr(s, '(a)b+')$$, $$regexp_match(s, '(A)(c)?', 'i')$$, $$regexp_replace(s, 'b', s)$$,
                    $$regexp_replace(s, '(A)', '\\1\0\9\x\', 'gi')$$, $$regexp_replace(s, 'a', '-', '1')$$, $$regexp_replace(s, '', '-', 'g')$$,
+                   $$regexp_split_to_array(s, '')$$, $$regexp_split_to_array(s, 'A*', 'i')$$, $$regexp_split_to_array(s, 'a', 'g')$$,
                    $$repeat(s, 2000) ~ 'a.*b.*c[0-9]'$$, $$s ~ '\w+é' COLLATE "C"$$);

@@ -103,6 +103,7 @@ TEMPLATES = {
              "substr(<text>, [0|2|-1|(<int> % 4)::int][|, 2])", "split_part(<text>, <text?>, [1|2|-1])",
              "replace(<text>, <text?>, <text!>)", "[ltrim|rtrim|btrim](<text>, <text!>)",
              r"regexp_replace(<text>, <regex!>, ['-'|'\1'|'(\&)'][|, 'g'|, 'i'])",
+             "(regexp_split_to_array(<text>, <regex!>))\\[2\\]",
              "substring(<text> FROM <regex!>::text)", "(regexp_match(<text>, <regex!>))\\[1\\]",
              "((<document>)::[json|jsonb] [->> 'k'|->> 1|-> 'n' ->> 'k'|#>> '{n, k}'|#>> '{1, k}'])",
              "((<document>)::[json|jsonb] -> 'k')::text", "(<texts>)\\[2\\]"],

@@ -249,6 +249,17 @@ append_replacement(FunctionKernel *kernel, LakeBytes subject, LakeBytes replacem
 	return true;
 }
 
+/* Returns where to search after the last match.  If that was empty, this skips a character. */
+static size_t
+resume_offset(const Regex *regex, LakeBytes subject)
+{
+	size_t		end = regex->positions[1];
+
+	if (end > regex->positions[0])
+		return end;
+	return end + (end < subject.len ? pg_utf_mblen(subject.data + end) : 1);
+}
+
 static RowResult
 compute_replace(FunctionKernel *kernel, const Word *args, Word *result)
 {
@@ -261,16 +272,12 @@ compute_replace(FunctionKernel *kernel, const Word *args, Word *result)
 	kernel->buffer.len = 0;
 	while (found == ROW_VALUE)
 	{
-		size_t		next = regex->positions[1];
+		size_t		next = resume_offset(regex, subject);
 
 		if (!kernel_append(kernel, subject.data + copied, regex->positions[0] - copied) ||
 			!append_replacement(kernel, subject, kernel_bytes(args[2])))
 			return ROW_DECLINED;
-		copied = next;
-
-		/* After an empty match, the search resumes at the next character. */
-		if (next == regex->positions[0])
-			next += next < subject.len ? pg_utf_mblen(subject.data + next) : 1;
+		copied = regex->positions[1];
 		if (!regex->is_global || next > subject.len)
 			break;
 		CHECK_FOR_INTERRUPTS();
@@ -280,6 +287,58 @@ compute_replace(FunctionKernel *kernel, const Word *args, Word *result)
 		!kernel_append(kernel, subject.data + copied, subject.len - copied))
 		return ROW_DECLINED;
 	return kernel_return_text(kernel, kernel->buffer.data, kernel->buffer.len, result);
+}
+
+/* Appends a string to the buffer, in the form of an array's element. */
+static bool
+append_element(FunctionKernel *kernel, const uint8 *data, size_t length)
+{
+	static const uint8 padding[ALIGNOF_INT];
+	uint32		header;
+
+	SET_VARSIZE(&header, VARHDRSZ + length);
+	return kernel_append(kernel, &header, VARHDRSZ) && kernel_append(kernel, data, length) &&
+		kernel_append(kernel, padding, INTALIGN(length) - length);
+}
+
+/* An empty match does not split at either end of the subject, nor right after another match. */
+static RowResult
+compute_split(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	const Regex *regex = kernel->state;
+	LakeBytes	subject = kernel_bytes(args[0]);
+	const		pcre2_code *code = NULL;
+	RowResult	found = search_first(kernel, subject, &code);
+	size_t		copied = 0;
+	int			count = 1;
+	ArrayType  *array;
+
+	kernel->buffer.len = 0;
+	while (found == ROW_VALUE && regex->positions[0] < subject.len)
+	{
+		if (regex->positions[1] > copied)
+		{
+			if (!append_element(kernel, subject.data + copied, regex->positions[0] - copied))
+				return ROW_DECLINED;
+			copied = regex->positions[1];
+			count++;
+		}
+		CHECK_FOR_INTERRUPTS();
+		found = search(kernel, code, subject, resume_offset(regex, subject));
+	}
+	if (found == ROW_DECLINED ||
+		!append_element(kernel, subject.data + copied, subject.len - copied))
+		return ROW_DECLINED;
+	array = kernel_alloc(kernel, ARR_OVERHEAD_NONULLS(1) + kernel->buffer.len);
+	memset(array, 0, ARR_OVERHEAD_NONULLS(1));
+	SET_VARSIZE(array, ARR_OVERHEAD_NONULLS(1) + kernel->buffer.len);
+	array->ndim = 1;
+	array->elemtype = TEXTOID;
+	ARR_DIMS(array)[0] = count;
+	ARR_LBOUND(array)[0] = 1;
+	memcpy(ARR_DATA_PTR(array), kernel->buffer.data, kernel->buffer.len);
+	*result = word_from_pointer(array);
+	return ROW_VALUE;
 }
 
 #define FIXED_PATTERN	(KERNEL_BYTEWISE | KERNEL_FIXED(1))
@@ -298,5 +357,9 @@ const KernelSpec regex_kernels[] = {
 	{"textregexreplace_noopt", compute_replace, NEEDS_POSITIONS, FIXED_PATTERN, prepare_regex},
 	{"textregexreplace", compute_replace, NEEDS_POSITIONS | REPLACES | HAS_FLAGS,
 	FIXED_PATTERN | KERNEL_FIXED(3), prepare_regex},
+	{"regexp_split_to_array_no_flags", compute_split, NEEDS_POSITIONS, FIXED_PATTERN,
+	prepare_regex},
+	{"regexp_split_to_array", compute_split, NEEDS_POSITIONS | HAS_FLAGS,
+	FIXED_PATTERN | KERNEL_FIXED(2), prepare_regex},
 	{NULL}
 };
