@@ -7,7 +7,7 @@
  * only after merging, and whole rows are never held in memory.  Hudi technical
  * specification, "Snapshot Queries".
  *
- * A base row that fails the scan's predicate is not returned, obsolete or not.  So a lookup
+ * A base row that the scan has not selected is not returned, obsolete or not.  So a lookup
  * needs the keys of only a few base rows; see find_candidates().
  *
  * Blocks of partial updates are the exception.  Their records are assembled, and
@@ -56,6 +56,9 @@ typedef struct Merge
 	const HudiSlice *slice;
 	const NameMapping *mapping; /* for the rows that are returned */
 	LAKE_ARRAY(Part) parts;		/* the base file, if any, comes first */
+	const ScanTask *task;
+	TaskReaderOptions options;
+	bool		is_resolved;	/* has the first pass been made? */
 	LakeBitmap **obsolete;		/* for each part */
 	HudiResolver *resolver;
 	HudiAssembler *assembler;	/* NULL without partial updates */
@@ -283,46 +286,58 @@ open_raw_parts(const ScanTask *task, LakeArena *, const TaskReaderOptions *)
 	return &raw->iterator;
 }
 
+/* Are all positions that the reader has selected in the base file? */
+static bool
+wants_only_base(Merge *merge, LakeArena *scratch)
+{
+	Part	   *base = &merge->parts.items[0];
+
+	open_part(merge, scratch, base, merge->mapping);
+	return bitmap_count_range(merge->base.wanted, 0, (uint64_t) base->rows) ==
+		bitmap_cardinality(merge->base.wanted);
+}
+
 /*
  * Returns the base rows that the reader might return, or NULL if all must be resolved.  That is so
  * if a log has a row that it might return, and any base row can supersede that one by its
  * ordering value.
  */
 static const LakeBitmap *
-find_candidates(Merge *merge, const ScanTask *task, const TaskReaderOptions *options)
+find_candidates(Merge *merge, LakeArena *scratch)
 {
-	TaskReaderOptions filter = *options;
-	RawParts	raw = {.merger = *task->merger, .iterator = {next_raw_part}, .merge = merge,
-	.wants_logs = true};
-	ScanTask	raw_task = *task;
-	const LakeBitmap *result = NULL;
-	LakeArena  *scratch;
+	bool		is_ordered = merge->slice->table->config->ordering_fields.count > 0;
+	TaskReaderOptions filter = merge->options;
+	RawParts   *raw = lake_alloc(scratch, sizeof *raw);
+	ScanTask   *raw_task = lake_alloc(scratch, sizeof *raw_task);
 	TaskReader *reader;
 	LakeBatch	batch;
 
-	if (options->predicate != NULL && options->has_row_predicate)
-		filter.predicate = options->row_predicate;
-	if (filter.predicate == NULL || merge->slice->base == NULL || part_count(merge) == 1)
+	if (merge->slice->base == NULL || part_count(merge) == 1)
+		return NULL;
+	if (merge->base.wanted != NULL && (!is_ordered || wants_only_base(merge, scratch)))
+		return merge->base.wanted;
+	if (filter.predicate != NULL && filter.has_row_predicate)
+		filter.predicate = filter.row_predicate;
+	if (filter.predicate == NULL)
 		return NULL;
 	filter.has_row_predicate = false;
 	filter.hidden = NULL;
 	filter.top_n.threshold = NULL;
 	filter.queue = NULL;
-	raw.merger.open = open_raw_parts;
-	raw_task.merger = &raw.merger;
-	scratch = lake_arena_create(merge->arena, "Hudi candidates");
+	raw->merger = *merge->task->merger;
+	raw->merger.open = open_raw_parts;
+	raw->iterator.next = next_raw_part;
+	raw->merge = merge;
+	raw->wants_logs = true;
+	*raw_task = *merge->task;
+	raw_task->merger = &raw->merger;
 	reader = task_reader_create(scratch, &filter);
-	task_reader_begin(reader, &raw_task);
-	if (merge->slice->table->config->ordering_fields.count == 0 ||
-		!task_reader_next(reader, &batch))
-	{
-		raw.wants_logs = false;
-		task_reader_begin(reader, &raw_task);
-		result = task_reader_drain(merge->arena, reader);
-	}
-	lake_arena_destroy(scratch);
-	merge->position = 0;
-	return result;
+	task_reader_begin(reader, raw_task);
+	if (is_ordered && task_reader_next(reader, &batch))
+		return NULL;
+	raw->wants_logs = false;
+	task_reader_begin(reader, raw_task);
+	return task_reader_drain(merge->arena, reader);
 }
 
 /* ---- the first pass ---- */
@@ -423,11 +438,41 @@ read_fragments(Merge *merge)
 
 /* ---- the task's parts ---- */
 
+/* Makes the first pass.  This waits for the first part, when the reader has selected its rows. */
+static void
+resolve(Merge *merge)
+{
+	size_t		memory = merge->options.merge_memory > 0 ? merge->options.merge_memory :
+		DEFAULT_MEMORY;
+
+	if (has_partial_updates(merge))
+	{
+		/* While the resolver runs, the assembler uses a quarter of its memory. */
+		merge->assembler = hudi_assembler_create(merge->arena, merge->task, &merge->options,
+			&merge->slice->snapshot->schema->schema, memory);
+		find_obsolete_rows(merge, memory - memory / 4);
+		read_fragments(merge);
+	}
+	else
+	{
+		LakeArena  *scratch = lake_arena_create(merge->arena, "Hudi candidates");
+
+		merge->candidates = find_candidates(merge, scratch);
+		lake_arena_destroy(scratch);
+		find_obsolete_rows(merge, memory);
+	}
+	merge->current = 0;
+	merge->position = 0;
+	merge->is_resolved = true;
+}
+
 static bool
 next_part(TaskParts *parts, LakeArena *arena, TaskPart *result)
 {
 	Merge	   *merge = (Merge *) parts;
 
+	if (!merge->is_resolved)
+		resolve(merge);
 	while (merge->current < part_count(merge))
 	{
 		const LakeBitmap *obsolete = merge->obsolete[merge->current];
@@ -456,23 +501,10 @@ static TaskParts *
 open_parts(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *options)
 {
 	Merge	   *merge = find_parts(arena, options->store, task->merger);
-	size_t		memory = options->merge_memory > 0 ? options->merge_memory : DEFAULT_MEMORY;
 
 	merge->mapping = ((const SliceMerger *) task->merger)->mapping;
-	if (has_partial_updates(merge))
-	{
-		/* While the resolver runs, the assembler uses a quarter of its memory. */
-		merge->assembler = hudi_assembler_create(arena, task, options,
-			&merge->slice->snapshot->schema->schema, memory);
-		find_obsolete_rows(merge, memory - memory / 4);
-		read_fragments(merge);
-	}
-	else
-	{
-		merge->candidates = find_candidates(merge, task, options);
-		find_obsolete_rows(merge, memory);
-	}
-	merge->current = 0;
+	merge->task = task;
+	merge->options = *options;
 	merge->base.next = next_part;
 	return &merge->base;
 }

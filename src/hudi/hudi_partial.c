@@ -212,7 +212,7 @@ hudi_assembler_read_part(HudiAssembler *assembler, FileSchema *file, bool is_par
 	HudiFragment *fragments = lake_alloc_array(scratch, BATCH_MAX_ROWS, sizeof *fragments);
 	uint32_t   *selection = lake_alloc_array(scratch, BATCH_MAX_ROWS, sizeof *selection);
 	TaskReader *reader = task_reader_create(scratch, &assembler->options);
-	SinglePart	single = {{.open = open_single_part}, {next_single_part}, file};
+	SinglePart	single = {{.open = open_single_part}, {.next = next_single_part}, file};
 	const HudiFragment *next = &assembler->fragment;
 	ScanTask	task = *assembler->task;
 	int			part = next->part;

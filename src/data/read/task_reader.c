@@ -254,6 +254,8 @@ void
 task_reader_select(TaskReader *reader, const LakeBitmap *positions)
 {
 	reader->wanted = positions;
+	if (reader->parts != NULL)
+		reader->parts->wanted = positions;
 }
 
 const LakeBitmap *

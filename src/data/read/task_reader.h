@@ -54,6 +54,9 @@ typedef struct TaskParts
 {
 	/* Fills the zeroed *part, allocating in arena; false at the end. */
 	bool		(*next) (struct TaskParts *parts, LakeArena *arena, TaskPart *part);
+
+	/* Set by task_reader_select(); "deleted" need be right only for these. */
+	const LakeBitmap *wanted;
 } TaskParts;
 
 /*
