@@ -294,7 +294,7 @@ static bool
 append_element(FunctionKernel *kernel, const uint8 *data, size_t length)
 {
 	static const uint8 padding[ALIGNOF_INT];
-	uint32		header;
+	varattrib_4b header;
 
 	SET_VARSIZE(&header, VARHDRSZ + length);
 	return kernel_append(kernel, &header, VARHDRSZ) && kernel_append(kernel, data, length) &&
