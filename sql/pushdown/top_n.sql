@@ -55,7 +55,7 @@ SELECT compare($$SELECT (SELECT sum(id) FROM (SELECT id FROM @ ORDER BY id DESC 
 SELECT compare($$SELECT (SELECT sum(id) FROM (SELECT id FROM @ ORDER BY id DESC LIMIT k) s) FROM unnest('{NULL,1,1500}'::int[]) k$$);
 SELECT compare($$SELECT (SELECT sum(id) FROM (SELECT id FROM @ ORDER BY id FETCH FIRST (k) ROWS WITH TIES) s) FROM unnest('{1,1500,2}'::int[]) k$$);
 SELECT compare($$SELECT (SELECT id FROM @ WHERE id < k ORDER BY id DESC LIMIT 1) FROM unnest('{5000,10,3000}'::int[]) k$$);
-SELECT compare($$SELECT (SELECT id FROM @ WHERE coalesce(id, 0) < k ORDER BY id DESC LIMIT 1) FROM unnest('{5000,10,3000}'::int[]) k$$);
+SELECT compare($$SELECT (SELECT id FROM @ WHERE nullif(id, -1) < k ORDER BY id DESC LIMIT 1) FROM unnest('{5000,10,3000}'::int[]) k$$);
 BEGIN;
 DECLARE c SCROLL CURSOR FOR SELECT id FROM lake ORDER BY ts DESC LIMIT 3;
 FETCH 2 c;

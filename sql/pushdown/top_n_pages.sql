@@ -31,7 +31,7 @@ SELECT pages('SELECT id FROM @ ' || q) FROM unnest(ARRAY[
   'ORDER BY day DESC, id LIMIT 2', 'ORDER BY holes DESC, id DESC LIMIT 2', 'ORDER BY holes DESC NULLS LAST LIMIT 2',
   'ORDER BY f LIMIT 2', 'ORDER BY f DESC NULLS LAST LIMIT 2', 'ORDER BY s DESC LIMIT 2',
   'WHERE id < 2000 ORDER BY id DESC LIMIT 2', 'WHERE id < 150 OR id BETWEEN 3000 AND 3001 ORDER BY id DESC LIMIT 3',
-  'WHERE coalesce(id, 0) < 3500 ORDER BY id DESC LIMIT 2', 'WHERE coalesce(id, 0) < 3 ORDER BY id DESC LIMIT 2']) q;
+  'WHERE nullif(id, -1) < 3500 ORDER BY id DESC LIMIT 2', 'WHERE nullif(id, -1) < 3 ORDER BY id DESC LIMIT 2']) q;
 SELECT pages('SELECT count(*) FROM (SELECT id FROM @ ORDER BY day DESC FETCH FIRST 2 ROWS WITH TIES) s');
 SELECT pages('SELECT max(s) IS NULL FROM @');
 -- Scattered values are read in one pass.
