@@ -7,6 +7,7 @@
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/restrictinfo.h"
@@ -215,6 +216,10 @@ replace_path(PlannerInfo *root, Path *path)
 	}
 	if (!IsA(path, ProjectSetPath) || !is_supported_input(((ProjectSetPath *) path)->subpath) ||
 		!vector_path_is_stable(root, (Node *) path->pathtarget->exprs))
+		return path;
+
+	/* The server runs a subquery, which can fail, even for an empty array. */
+	if (contain_subplans((Node *) path->pathtarget->exprs))
 		return path;
 	foreach(cell, path->pathtarget->exprs)
 	{
