@@ -141,7 +141,9 @@ class Generator(Expressions):
         low, high = (self.leaf(right, self.pick(kind, kind, kind, *RELATED.get(kind, []))).sql for _ in range(2))
         if kind in RANGES and self.chance(0.4):
             low, high = (self.leaf(right, kind).sql for _ in range(2))
-            left_range, right_range = (f"{RANGES[kind]}(least({a}, {b}), nullif(greatest({a}, {b}), {a}), '[]')"
+            # A discrete range adds one to an inclusive end, which can overflow.
+            ends = "[)" if kind in ("int", "date") else "[]"
+            left_range, right_range = (f"{RANGES[kind]}(least({a}, {b}), nullif(greatest({a}, {b}), {a}), '{ends}')"
                                        for a, b in ((one, two), (low, high)))
             return self.pick(f"{right_range} @> ({one})::{KINDS[kind][0]}", f"{left_range} && {right_range}")
         return self.pick(f"{one} {self.pick('<', '<=', '>', '>=', '<>')} {low}",
