@@ -11,10 +11,10 @@
 #include "delta/read/delta_table.h"
 #include "table/lineage/change_plan.h"
 
-/* The index is built anew instead of following more commits than this to reach a step. */
+/* The index is rebuilt instead of following more commits than this to reach a step. */
 #define MAX_SKIPPED_COMMITS 100
 
-/* It is also built anew once it has seen this many actions, plus twice its first size. */
+/* It is also rebuilt once it has seen this many actions, plus twice its first size. */
 #define MIN_ACTIONS_FOR_REBUILD 10000
 
 /* ChangeSeries.state: the live files of one version */
@@ -25,7 +25,7 @@ typedef struct FileIndex
 	BytesPool	pool;
 	BytesMap	by_key;			/* logical_file_key() -> DeltaFileSource,
 								 * which is zeroed once the file is removed */
-	int64_t		actions_left;	/* until it is built anew */
+	int64_t		actions_left;	/* until it is rebuilt */
 } FileIndex;
 
 /* The files that some commits mention, as they were before and after them */
