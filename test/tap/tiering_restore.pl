@@ -106,7 +106,7 @@ restore();
 is(sql(qq{SELECT FROM lake.stop_tiering('t'); DROP FOREIGN TABLE t_lake; SELECT $IDS FROM t}),
 	$ALL, 'a copy can drop the mirror, and keeps all rows');
 
-# After the loss of the warehouse, the table is tiered anew.
+# After the loss of the warehouse, the table is tiered again.
 create_and_dump();
 empty_database();
 rename "$warehouse/lake", "$warehouse/away" or die "cannot move the warehouse: $!";
