@@ -68,7 +68,7 @@ SELECT rel, bool_and(agrees(rel, previous, id, false)) FROM (SELECT *, lag(id) O
 -- Four times the commits take about four times the lookups of files, and not sixteen times.
 SELECT rel, counter('Cache Hits', listing(rel, 80)) < 6 * counter('Cache Hits', listing(rel, 20)) FROM versions WHERE n = 0;
 
--- A search for one key visits only the commits that concern its files.
+-- A search for one key gives the same rows, and neither kind needs the manifest lists in between.
 CREATE TABLE all_changes AS SELECT * FROM lake.changes(NULL::v2);
 SELECT count(*), bool_and(
     ARRAY(SELECT c::text FROM lake.changes(NULL::v2) c WHERE ("row").id = key ORDER BY 1) =
@@ -77,7 +77,48 @@ SELECT count(*), bool_and(
 SELECT regexp_replace(manifest_list, '^file:', '') AS gone FROM lake.snapshots('v2') JOIN versions ON id = snapshot_id WHERE rel = 'v2' AND n = 60 \gset
 \setenv GONE :gone
 \! rm "$GONE"
-SELECT rows_after(listing('v2', 80), '("row").id = 5'), left(attempt(listing('v2', 80)), 5);
+SELECT rows_after(listing('v2', 80), '("row").id = 5'), rows_after(listing('v2', 80), 'true');
+
+-- Commits that are planned together give the same changes as each gives alone.
+SELECT FROM setseed(0.25);
+CALL make('mixed1', 'id int, v int', ', format_version ''1''');
+CALL make('mixed2', 'id int, v int', ', partition_by ''bucket(3, id)''');
+CALL make('mixed3', 'id int, v int', ', format_version ''3''');
+DO $$
+DECLARE
+  rel text;
+BEGIN
+  FOREACH rel IN ARRAY '{mixed1, mixed2, mixed3}'::text[] LOOP
+    FOR i IN 0..59 LOOP
+      IF i = 0 OR random() < 0.7 THEN
+        EXECUTE format('INSERT INTO %I SELECT $1 * 12 + g / 2, 0 FROM generate_series(0, 23) g', rel) USING i;
+      END IF;
+      IF random() < (CASE rel WHEN 'mixed2' THEN 0.7 ELSE 0.1 END) THEN
+        EXECUTE format('DELETE FROM %I WHERE id = ANY ($1) AND v = 0', rel) USING ARRAY[i * 12, (random() * i * 12)::int];
+        EXECUTE format('UPDATE %I SET v = 1 WHERE id = $1 AND v = 0', rel) USING (random() * i * 12)::int;
+      END IF;
+      IF i = 40 THEN
+        COMMIT;
+        PERFORM lake.rewrite_data_files(rel::regclass);
+      END IF;
+      COMMIT;
+    END LOOP;
+  END LOOP;
+END $$;
+CREATE FUNCTION agrees_by_commit(rel text, arguments text, condition text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  result text;
+BEGIN
+  EXECUTE format($q$
+    WITH together AS (SELECT _commit_snapshot_id, _change_type, "row"::text FROM lake.changes(NULL::%1$I %2$s) WHERE %3$s),
+      alone AS (SELECT _commit_snapshot_id, _change_type, "row"::text
+                FROM lake.snapshots(%1$L) s, lake.changes(NULL::%1$I, s.parent_id, s.snapshot_id %2$s) WHERE %3$s)
+    SELECT count(*) || ' ' || NOT EXISTS ((TABLE together EXCEPT ALL TABLE alone) UNION ALL (TABLE alone EXCEPT ALL TABLE together))
+    FROM together$q$, rel, arguments, condition) INTO result;
+  RETURN result;
+END $$;
+SELECT rel, agrees_by_commit(rel, '', 'true'), agrees_by_commit(rel, '', '("row").id BETWEEN 100 AND 300')
+  FROM unnest('{mixed1, mixed2, mixed3}'::text[]) rel;
 
 -- A Delta commit can remove a file that is not live, repeat one that is, and omit the size of one that it removes.
 CALL make_delta('odd');

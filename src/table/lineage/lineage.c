@@ -135,6 +135,15 @@ only_adds_files(const SnapshotInfo *info)
 		snapshot_summary_value(info, "iceberg-version") != NULL;
 }
 
+/* Returns a count in a snapshot's summary, or 0 if it has no valid one. */
+static int64_t
+summary_count(const SnapshotInfo *info, const char *key)
+{
+	int64_t		count;
+
+	return snapshot_summary_id(info, key, &count) && count > 0 ? count : 0;
+}
+
 static bool
 read_ancestor(AncestorFinder *finder, Ancestor *ancestor)
 {
@@ -147,7 +156,11 @@ read_ancestor(AncestorFinder *finder, Ancestor *ancestor)
 	ancestor->id = info->id;
 	ancestor->parent_id = info->has_parent ? info->parent_id : -1;
 	ancestor->is_rewrite = snapshot_has_operation(info, "replace");
-	ancestor->traits = (StepTraits) {info->sequence_number, info->schema_id, only_adds_files(info)};
+	ancestor->traits.sequence_number = info->sequence_number;
+	ancestor->traits.schema_id = info->schema_id;
+	ancestor->traits.only_adds_files = only_adds_files(info);
+	ancestor->traits.added_data_files = summary_count(info, "added-data-files");
+	ancestor->traits.added_delete_files = summary_count(info, "added-delete-files");
 	return true;
 }
 

@@ -44,6 +44,8 @@ typedef struct StepTraits
 	int32_t		schema_id;
 	bool		only_adds_files;	/* is it known to remove no data or delete
 									 * file? */
+	int64_t		added_data_files;	/* 0 if it is not stated */
+	int64_t		added_delete_files; /* likewise */
 } StepTraits;
 
 /* Like table_lineage(), but also sets *traits to an array, in arena, with those of each step. */

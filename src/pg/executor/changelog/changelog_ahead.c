@@ -100,18 +100,27 @@ add_rows(ChangeReadAhead *ahead, const LakeRelation *relation, int index, const 
 									 relation->column_count * sizeof(LakeBytes));
 }
 
-/* Adds one step to the window.  Uses arena for temporary memory. */
-static void
-add_step(ChangeReadAhead *ahead, const ChangeMatching *matching, LakeArena *arena,
-		 ChangeSeries *series, TaskReader *reader, TaskDifference *difference)
+static const ChangePlan *
+plan_step(LakeArena *arena, ChangeSeries *series, StepRuns *runs, StepWindow *steps,
+		  LineageStep step)
 {
-	const LakeTable *table = matching->relation->table;
-	ObjectStore *store = matching->relation->store;
-	const LineageStep *step = &ahead->lineage.steps[ahead->end];
-	const LakeSnapshot *before = table_find_snapshot(arena, table, store, step->before_id);
-	const LakeSnapshot *after = table_find_snapshot(arena, table, store, step->after_id);
-	const ChangePlan *plan = table_plan_step(arena, series, before, after);
+	const ChangePlan *known = step_runs_plan(arena, runs, step);
+	const LakeSnapshot *before;
+	const LakeSnapshot *after;
 
+	if (known != NULL)
+		return known;
+	step_window_advance(steps, step.after_id);
+	before = table_find_snapshot(arena, series->table, series->store, step.before_id);
+	after = table_find_snapshot(arena, series->table, series->store, step.after_id);
+	return table_plan_step(arena, series, before, after);
+}
+
+/* Adds the next step, which has this plan, to the window. */
+static void
+add_step(ChangeReadAhead *ahead, const ChangeMatching *matching, const ChangePlan *plan,
+		 TaskReader *reader, TaskDifference *difference)
+{
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		if (has_changed_deletes(&plan->files[i]))
@@ -145,7 +154,7 @@ prefetch_steps(const ChangeReadAhead *ahead, const ChangeSeries *series, size_t 
 
 /* Replaces the window with one that starts at the current step. */
 static void
-fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, QuietSteps *quiet)
+fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, StepRuns *runs)
 {
 	LakeArena  *readers = lake_arena_create(ahead->arena, "lake changes readers");
 	LakeArena  *plan = lake_arena_create(readers, "lake changes plan");
@@ -182,13 +191,7 @@ fill_window(ChangeReadAhead *ahead, const ChangeMatching *matching, QuietSteps *
 		LineageStep step = ahead->lineage.steps[ahead->end];
 
 		CHECK_FOR_INTERRUPTS();
-		if (quiet_steps_contain(quiet, step))
-			ahead->end++;
-		else
-		{
-			step_window_advance(steps, step.after_id);
-			add_step(ahead, matching, plan, &series, reader, difference);
-		}
+		add_step(ahead, matching, plan_step(plan, &series, runs, steps, step), reader, difference);
 		lake_arena_reset(plan);
 	} while (ahead->end < end &&
 			 lake_arena_size(ahead->window) + ahead->excerpt_bytes < get_hash_memory_limit() / 2);
@@ -217,7 +220,7 @@ find_step(ChangeReadAhead *ahead, const ChangePart *part, const LakeRelation *re
 
 void
 changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part, ChangeMatching *matching,
-					  QuietSteps *quiet)
+					  StepRuns *runs)
 {
 	LakeArena  *arena = lake_arena_of(matching->context);
 	bool		has_deletes = false;
@@ -234,7 +237,7 @@ changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part, ChangeMatc
 
 	/* Refilling for steps that come out of order would multiply their cost. */
 	if (ahead->current >= ahead->end)
-		fill_window(ahead, matching, quiet);
+		fill_window(ahead, matching, runs);
 	for (int i = 0; i < matching->source_count; i++)
 	{
 		ChangeSource *source = &matching->sources[i];

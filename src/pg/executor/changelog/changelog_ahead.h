@@ -6,7 +6,7 @@
 
 #include "pg/executor/changelog/changelog_match.h"
 #include "pg/pushdown/changelog_part.h"
-#include "table/lineage/quiet_steps.h"
+#include "table/lineage/step_runs.h"
 
 typedef struct ChangeReadAhead ChangeReadAhead;
 
@@ -19,6 +19,6 @@ extern ChangeReadAhead *changelog_ahead_create(MemoryContext context);
  * matching->context is reset.  quiet can be NULL.
  */
 extern void changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part,
-								  ChangeMatching *matching, QuietSteps *quiet);
+								  ChangeMatching *matching, StepRuns *runs);
 
 #endif							/* LAKE_CHANGELOG_AHEAD_H */

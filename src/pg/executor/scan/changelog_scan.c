@@ -25,7 +25,7 @@
 #include "table/history.h"
 #include "table/lineage/lineage.h"
 #include "table/lineage/net_changes.h"
-#include "table/lineage/quiet_steps.h"
+#include "table/lineage/step_runs.h"
 #include "types/type.h"
 
 /* Additional state of a scan for lake.changes */
@@ -36,7 +36,7 @@ struct ChangelogScan
 	ChangeReadAhead *ahead;		/* created on first use */
 	ChangeSeries series;		/* begins with the first step */
 	StepWindow *window;
-	QuietSteps *quiet;			/* or NULL */
+	StepRuns   *runs;			/* or NULL */
 	int64		steps_begun;
 	MemoryContext ahead_context;
 
@@ -122,7 +122,7 @@ changelog_scan_forget(ChangelogScan *changes)
 	forget_step(changes);
 	changes->ahead = NULL;
 	changes->window = NULL;
-	changes->quiet = NULL;
+	changes->runs = NULL;
 	changes->steps_begun = 0;
 	MemoryContextReset(changes->ahead_context);
 }
@@ -330,7 +330,7 @@ has_same_types(const void *relation, const LakeSnapshot *snapshot)
 	return find_converted(relation, snapshot) == NULL;
 }
 
-/* Prepares to skip and prefetch steps.  This waits for the second, as a query may want one. */
+/* Prepares to plan and prefetch later steps.  This waits, as a query may want only one. */
 static void
 look_ahead(LakeScan *scan)
 {
@@ -340,7 +340,7 @@ look_ahead(LakeScan *scan)
 	bool		reads_files = scan->binding.column_count > 0 || scan->binding.predicate != NULL;
 	SnapshotLineage lineage = {0};
 
-	changes->quiet = quiet_steps_create(&changes->series, rest, has_same_types, relation);
+	changes->runs = step_runs_create(&changes->series, rest, has_same_types, relation);
 	changes->window = step_window_create(changes->series.arena, relation->table, relation->store,
 										 reads_files, changes->series.predicate);
 	if (changes->window != NULL)
@@ -400,12 +400,15 @@ has_other_column(const LakeRelation *relation, const LakeSnapshot *snapshot)
 static const ChangePlan *
 plan_step(ChangelogScan *changes, const LakeRelation *relation, LineageStep step)
 {
-	static const ChangePlan no_changes;
 	NetPlanning net = {changes->series};
+	const ChangePlan *known;
 
-	if (quiet_steps_contain(changes->quiet, step))
-		return &no_changes;
-	step_window_advance(changes->window, step.after_id);
+	step_runs_advance(changes->runs, step);
+	known = step_runs_plan(lake_current_arena(), changes->runs, step);
+	if (known == NULL || known->file_count > 0)
+		step_window_advance(changes->window, step.after_id);
+	if (known != NULL)
+		return known;
 	net.before = find_snapshot(relation, step.before_id);
 	net.after = find_snapshot(relation, step.after_id);
 	check_types(relation, net.before, net.after);
@@ -473,7 +476,7 @@ read_ahead(ChangelogScan *changes)
 {
 	if (changes->ahead == NULL)
 		changes->ahead = changelog_ahead_create(changes->ahead_context);
-	changelog_ahead_apply(changes->ahead, changes->part, &changes->matching, changes->quiet);
+	changelog_ahead_apply(changes->ahead, changes->part, &changes->matching, changes->runs);
 	changes->has_read_ahead = true;
 }
 
