@@ -25,6 +25,18 @@ FROM unnest('{events, parted}'::text[]) t,
   format('SELECT id FROM %s %s', t, c) q;
 SELECT same('DELETE FROM events WHERE id < 15 RETURNING id'), same('DELETE FROM events WHERE id < 25 RETURNING id');
 
+-- A value may be computed, if that is safe before the statement needs it.
+CREATE FUNCTION five() RETURNS int IMMUTABLE RETURN 5;
+SELECT c, same(q), opens_lake(q)
+FROM unnest(ARRAY['id = 2 + 3', 'id = 20 + 5', 'id < length(md5(7::text)) - 20', 'tenant >= 0 AND id = 10 / 2', 'id = five()',
+    'false AND id = 1 / 0', 'id = 5 + 0 * random()::int', 'id = 5 + nullif(1, 1)']) c,
+  format('SELECT id FROM events WHERE %s', c) q;
+SET plan_cache_mode = force_generic_plan;
+PREPARE widened(smallint) AS SELECT id FROM events WHERE id = $1::bigint;
+PREPARE divided(int) AS SELECT id FROM events WHERE $1 <> 0 AND id = 25 / $1;
+SELECT try(q), opens_lake(q) FROM unnest(ARRAY['EXECUTE widened(17)', 'EXECUTE widened(25)', 'EXECUTE divided(1)', 'EXECUTE divided(0)']) q;
+RESET plan_cache_mode;
+
 -- A bound that changes during a query is no cutoff.
 SELECT same('SELECT n, (SELECT sum(id) FROM (SELECT id FROM events WHERE ((SELECT n) < id) IS NOT TRUE ORDER BY id LIMIT 99) e)
   FROM unnest(ARRAY[5, 30, 6]) n');

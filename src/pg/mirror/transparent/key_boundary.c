@@ -14,6 +14,8 @@
 #include "access/genam.h"
 #include "access/relscan.h"
 #include "access/table.h"
+#include "access/transam.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -78,15 +80,67 @@ strip_relabels(Node *node)
 	return node;
 }
 
+/* Is a function other than built in and immutable?  Unless *arg is true, it must not fail either. */
+static bool
+is_called_late(Oid function, void *arg)
+{
+	const bool *may_fail = arg;
+
+	return function >= FirstUnpinnedObjectId || func_volatile(function) != PROVOLATILE_IMMUTABLE ||
+		(!*may_fail && !get_func_leakproof(function));
+}
+
 /*
- * Is this a value that the statement is given?  Anything else might fail, or change, if it were
- * evaluated before the statement needs it.
+ * Expression walker: is there anything but constants, the statement's parameters, and functions
+ * that pass that test?  If *arg is true, a parameter counts too.
  */
 static bool
-is_given(Node *value)
+is_computed_late(Node *node, void *arg)
 {
-	value = strip_relabels(value);
-	return IsA(value, Const) || (IsA(value, Param) && ((Param *) value)->paramkind == PARAM_EXTERN);
+	const bool *may_fail = arg;
+
+	if (node == NULL || IsA(node, Const))
+		return false;
+	if (IsA(node, Param))
+		return *may_fail || ((Param *) node)->paramkind != PARAM_EXTERN;
+	if (!IsA(node, List) && !IsA(node, RelabelType) && !IsA(node, FuncExpr) && !IsA(node, OpExpr) &&
+		!IsA(node, CoerceViaIO))
+		return true;
+	return check_functions_in_node(node, is_called_late, arg) ||
+		expression_tree_walker(node, is_computed_late, arg);
+}
+
+/*
+ * Does the planner simplify the condition at this index?  It stops at one that becomes false, which
+ * the comparison of a column cannot.
+ */
+static bool
+is_always_simplified(const List *quals, int index)
+{
+	for (int i = 0; i < index; i++)
+	{
+		const OpExpr *test = list_nth(quals, i);
+
+		if (!is_opclause(test) || test->opno >= FirstUnpinnedObjectId ||
+			!IsA(strip_relabels(linitial(test->args)), Var))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Is this operand of the condition at an index known before the statement runs?  It is evaluated
+ * before the statement needs it.  So either it cannot fail, or the planner would evaluate it anyway.
+ */
+static bool
+is_given(Node *value, const List *quals, int index)
+{
+	bool		may_fail = false;
+
+	if (!is_computed_late(value, &may_fail))
+		return true;
+	may_fail = true;
+	return is_always_simplified(quals, index) && !is_computed_late(value, &may_fail);
 }
 
 /*
@@ -120,11 +174,11 @@ is_part(Node *expression, const KeyPart *part, NamedTable *table)
 				 strip_relabels((Node *) part->value));
 }
 
-/* Returns the value that a condition gives to a part of a key, or NULL. */
+/* Returns the value that the condition at an index gives to a part of a key, or NULL. */
 static Node *
-given_value(const KeyPart *part, const Node *qual, NamedTable *table)
+given_value(const KeyPart *part, const List *quals, int index, NamedTable *table)
 {
-	const OpExpr *test = (const OpExpr *) qual;
+	const OpExpr *test = list_nth(quals, index);
 
 	if (!is_opclause(test) || list_length(test->args) != 2 || !op_strict(test->opno))
 		return NULL;
@@ -132,7 +186,7 @@ given_value(const KeyPart *part, const Node *qual, NamedTable *table)
 	{
 		Node	   *value = list_nth(test->args, 1 - side);
 
-		if (is_given(value) && is_part(list_nth(test->args, side), part, table) &&
+		if (is_given(value, quals, index) && is_part(list_nth(test->args, side), part, table) &&
 			cold_key_can_hash(part, test->opno, exprType(value), test->inputcollid))
 			return copyObjectImpl(value);
 	}
@@ -152,7 +206,7 @@ given_values(const ColdKey *key, const List *quals, NamedTable *table)
 		Node	   *value = NULL;
 
 		for (int i = 0; value == NULL && i < list_length(quals); i++)
-			value = given_value(part, list_nth(quals, i), table);
+			value = given_value(part, quals, i, table);
 		if (value == NULL)
 			return NIL;
 		values = lappend(values, value);
@@ -220,7 +274,8 @@ given_bounds(const ColdKey *key, const List *quals, NamedTable *table)
 		{
 			Node	   *value = list_nth(test->args, 1 - side);
 
-			if (is_given(value) && is_part(list_nth(test->args, side), linitial(key->parts), table))
+			if (is_given(value, quals, foreach_current_index(test)) &&
+				is_part(list_nth(test->args, side), linitial(key->parts), table))
 				bounds = list_concat(bounds, bound_arguments(key, test->opno, value, side == 1));
 		}
 	}
