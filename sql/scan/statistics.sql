@@ -176,6 +176,15 @@ DO $$ BEGIN FOR i IN 1..100 LOOP ANALYZE tree; END LOOP; END $$;
 SELECT reltuples BETWEEN 10000 AND 12000 AS near FROM pg_class WHERE oid = 'tree'::regclass;
 RESET default_statistics_target;
 
+-- With a list of columns, ANALYZE samples only those, unless statistics on an expression need others.
+CREATE FOREIGN TABLE listed () SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
+ANALYZE listed (status);
+CREATE STATISTICS listed_ids ON (id % 2) FROM listed;
+SELECT attname, null_frac, n_distinct FROM pg_stats WHERE tablename = 'listed';
+ANALYZE listed (status);
+SELECT attname, null_frac, n_distinct FROM pg_stats WHERE tablename = 'listed'
+UNION ALL SELECT expr, null_frac, n_distinct FROM pg_stats_ext_exprs WHERE tablename = 'listed';
+
 DROP OWNED BY stats_reader;
 DROP ROLE stats_reader;
 DROP SCHEMA stats CASCADE;

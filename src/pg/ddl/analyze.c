@@ -15,9 +15,11 @@
 #include <math.h>
 
 #include "access/htup_details.h"
+#include "catalog/namespace.h"
 #include "common/int.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
+#include "tcop/pquery.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -95,11 +97,34 @@ typedef struct Sample
 	double		rows_live;		/* rows in windows, excluding deleted ones */
 } Sample;
 
-/* Creates the reader, and a converter for each stored column. */
+/*
+ * Returns the names of the columns that the client's ANALYZE lists for a table, or NIL if all may
+ * be needed.  The server does not pass them to us.  Statistics on expressions ignore the list.
+ */
+static List *
+listed_columns(Relation rel)
+{
+	const PlannedStmt *statement = ActivePortal == NULL || list_length(ActivePortal->stmts) != 1 ?
+		NULL : linitial_node(PlannedStmt, ActivePortal->stmts);
+	const VacuumRelation *target;
+
+	if (statement == NULL || statement->utilityStmt == NULL ||
+		!IsA(statement->utilityStmt, VacuumStmt) ||
+		list_length(((VacuumStmt *) statement->utilityStmt)->rels) != 1)
+		return NIL;
+	target = linitial(((VacuumStmt *) statement->utilityStmt)->rels);
+	if (target->relation == NULL || RelationGetStatExtList(rel) != NIL ||
+		RangeVarGetRelid(target->relation, NoLock, true) != RelationGetRelid(rel))
+		return NIL;
+	return target->va_cols;
+}
+
+/* Creates the reader, and a converter for each stored column that is needed. */
 static void
 create_columns(Sample *sample)
 {
 	const LakeRelation *relation = sample->relation;
+	const List *listed = listed_columns(sample->rel);
 	const LakeField **fields;
 
 	fields = palloc(sizeof *fields * (relation->column_count + 1));
@@ -109,8 +134,9 @@ create_columns(Sample *sample)
 	{
 		const LakeColumn *source = &relation->columns[i];
 		ScanColumn *column = &sample->columns[sample->column_count];
+		char	   *name = NameStr(TupleDescAttr(RelationGetDescr(sample->rel), i)->attname);
 
-		if (source->field == NULL)
+		if (source->field == NULL || (listed != NIL && !list_member(listed, makeString(name))))
 			continue;
 		fields[sample->column_count++] = source->field;
 		column->source = source;
