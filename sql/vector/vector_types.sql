@@ -85,6 +85,17 @@ SELECT read_as(name, type) FROM (VALUES ('gap', 'required'), ('gap', 'positive')
     ('distance', 'divisor'), ('distance', 'guarded_divisor'), ('price', 'price'), ('name', 'label'),
     ('name', 'listed')) cases (name, type);
 
+-- A column that is stored as text, and was parsed for the conditions, is used again above the scan.
+CALL create_twins('_parsed', $$SELECT g AS id, nullif(g * 7919 % 10007, 5) * interval '1 s' AS spent, (g * 31 % 9973 / 7.0)::numeric AS share
+    FROM generate_series(1, 9000) g$$);
+SELECT verify(query) FROM unnest(ARRAY[
+    $$SELECT count(*), sum(spent), sum(share) FROM @_parsed WHERE spent > '1 hour'$$,
+    $$SELECT id % 7, min(spent), sum(share) FROM @_parsed WHERE spent BETWEEN '1 min' AND '3 min' AND share > 100 GROUP BY 1$$,
+    $$SELECT id % 7, sum(spent), sum(share) FROM @_parsed WHERE (spent IS NULL OR share < 700 OR id % 2 = 0) GROUP BY 1$$,
+    $$SELECT count(*), sum(spent) FROM @_parsed WHERE id % 3 <> 0 AND spent < '2 hours'$$,
+    $$SELECT count(*), sum(spent * id) FROM @_parsed JOIN few USING (id) WHERE spent > '10 min'$$,
+    $$SELECT sum(spent * referrer) FROM @_parsed JOIN owners ON id % 100 = owner WHERE spent > '10 min'$$]) query;
+
 SET client_min_messages = error;
 DROP SCHEMA vector_types CASCADE;
 DROP SERVER vector_types CASCADE;

@@ -582,60 +582,135 @@ try_jsonb(const TextForm *form, LakeBytes string)
 	return document_to_jsonb(&document, form->scratch);
 }
 
-/* MakeDatum function.  The input function's garbage stays in the scratch context. */
-static Datum
-text_form_make(const ColumnConverter *converter, const void *bytes)
+/* The strings that one call of parse_rows() converts */
+typedef struct ParseRequest
 {
-	TextForm   *form = converter->text_form;
-	const volatile LakeBytes string = *(const LakeBytes *) bytes;
-	const bool	is_long_json = string.len > LONG_INPUT &&
-		(form->type_oid == JSONBOID || form->type_oid == JSONOID);
-	volatile	MemoryContext caller = CurrentMemoryContext;
-	volatile Datum value = 0;
+	ColumnConverter *converter;
+	const LakeVector *vector;
+	const uint32 *selection;
+	uint32		count;
+	Datum	   *values;
+	const bool *nulls;
+} ParseRequest;
+
+/* Parses the LakeBytes that argument points to.  The garbage stays in the scratch context. */
+static Datum
+parse_string(TextForm *form, Datum argument)
+{
+	const LakeBytes string = *(const LakeBytes *) DatumGetPointer(argument);
+	LakeArena  *arena = lake_current_arena();
+	MemoryContext caller;
+	Datum		value;
 
 	MemoryContextReset(form->scratch);
-	if ((value = try_jsonb(form, string)) != 0)
-		return value;
-	lake_arena_expect(lake_arena_of(caller),
-					  string.len * (string.len > LONG_INPUT &&
-					  	!is_long_json ? LONG_INPUT_EXPANSION : INPUT_EXPANSION));
-	MemoryContextSwitchTo(form->scratch);
+	lake_arena_expect(arena, string.len *
+					  (string.len > LONG_INPUT ? LONG_INPUT_EXPANSION : INPUT_EXPANSION));
+	caller = MemoryContextSwitchTo(form->scratch);
+	value = (form->is_key ? parse_key : parse_value) (form, server_string(string));
+	MemoryContextSwitchTo(caller);
+	if (form->length == -1)
+		lake_arena_expect(arena, VARSIZE_ANY(DatumGetPointer(value)));
+	return datumCopy(value, form->by_value, form->length);
+}
+
+/* Like parse_string(), for a long JSON document. */
+static Datum
+parse_long_json(TextForm *form, Datum argument)
+{
+	const LakeBytes string = *(const LakeBytes *) DatumGetPointer(argument);
+	MemoryContext caller;
+	Datum		value;
+
+	lake_arena_expect(lake_current_arena(), string.len * INPUT_EXPANSION);
+	caller = MemoryContextSwitchTo(form->scratch);
+	value = json_input(string, form->type_oid == JSONBOID, caller);
+	MemoryContextSwitchTo(caller);
+	return value;
+}
+
+/* Like call_with_settings(), but turns input errors into data exceptions. */
+static Datum
+call_parser(Datum (*parser) (TextForm *, Datum), TextForm *form, const void *argument)
+{
+	volatile Datum value = 0;
+
 	PG_TRY();
 	{
-		value = is_long_json ? json_input(string, form->type_oid == JSONBOID, caller) :
-			call_with_settings(form->is_key ? parse_key : parse_value, form, server_string(string));
+		value = call_with_settings(parser, form, PointerGetDatum(argument));
 	}
 	PG_CATCH();
 	{
 		/* A size limit does not make the value invalid. */
-		if (is_long_json && geterrcode() == ERRCODE_PROGRAM_LIMIT_EXCEEDED)
+		if (parser == parse_long_json && geterrcode() == ERRCODE_PROGRAM_LIMIT_EXCEEDED)
 			PG_RE_THROW();
 		rethrow_input_error(form);
 	}
 	PG_END_TRY();
-	MemoryContextSwitchTo(caller);
-	if (is_long_json)
-		return value;
-	if (form->length == -1)
-		lake_arena_expect(lake_arena_of(caller), VARSIZE_ANY(DatumGetPointer(value)));
-	return datumCopy(value, form->by_value, form->length);
+	return value;
 }
 
-/* ConvertRows function for vectors without a dictionary. */
+static bool
+is_json(const TextForm *form)
+{
+	return form->type_oid == JSONBOID || form->type_oid == JSONOID;
+}
+
+/* MakeDatum function */
+static Datum
+text_form_make(const ColumnConverter *converter, const void *bytes)
+{
+	TextForm   *form = converter->text_form;
+	const LakeBytes *string = bytes;
+	Datum		value;
+
+	MemoryContextReset(form->scratch);
+	if ((value = try_jsonb(form, *string)) != 0)
+		return value;
+	return call_parser(is_json(form) && string->len > LONG_INPUT ? parse_long_json : parse_string,
+					   form, string);
+}
+
+/* Converts the strings of the ParseRequest that argument points to. */
+static Datum
+parse_rows(TextForm *form, Datum argument)
+{
+	const ParseRequest *request = (const ParseRequest *) DatumGetPointer(argument);
+
+	for (uint32 i = 0; i < request->count; i++)
+	{
+		Datum		value = 0;
+
+		CHECK_FOR_INTERRUPTS();
+		if (!request->nulls[i])
+		{
+			const void *string = vector_value(request->vector, request->selection[i]);
+
+			value = is_json(form) ? text_form_make(request->converter, string) :
+				parse_string(form, PointerGetDatum(string));
+		}
+		request->values[i] = value;
+		if (form->length == -1 && !converter_charge_row(request->converter, value, i))
+			break;
+	}
+	return (Datum) 0;
+}
+
+/*
+ * ConvertRows function for vectors without a dictionary.  Changing the settings and preparing for
+ * errors would take longer than parsing a short value, so that is done once, except for JSON.
+ */
 static void
 text_form_rows(ColumnConverter *converter, const LakeVector *vector,
 			   const uint32 *selection, uint32 count, MemoryContext context,
 			   Datum *values, const bool *nulls)
 {
+	const ParseRequest request = {converter, vector, selection, count, values, nulls};
 	MemoryContext caller = MemoryContextSwitchTo(context);
 
-	for (uint32 i = 0; i < count; i++)
-	{
-		CHECK_FOR_INTERRUPTS();
-		values[i] = nulls[i] ? 0 : text_form_make(converter, vector_value(vector, selection[i]));
-		if (converter->text_form->length == -1 && !converter_charge_row(converter, values[i], i))
-			break;
-	}
+	if (is_json(converter->text_form))
+		(void) parse_rows(converter->text_form, PointerGetDatum(&request));
+	else
+		(void) call_parser(parse_rows, converter->text_form, &request);
 	MemoryContextSwitchTo(caller);
 }
 

@@ -77,12 +77,22 @@ typedef struct ScanSource
 
 	/* Rows of the last slice whose quals must be tested one at a time */
 	uint64		slice_start;	/* index in the reader's selection */
+	uint32		slice_length;
 	const uint32 *untested;		/* relative to that; in "memory" */
 	uint32		untested_count;
 	uint32		tested_count;
 
 	const uint32 *rows;			/* the reader's row for each row of our batch */
 	bool		is_filtering;	/* are the quals being evaluated? */
+
+	/*
+	 * The columns that were parsed from text to filter the last slice, from
+	 * which all accepted rows then come.  The array is in "memory", by
+	 * attribute, and is NULL if there are none.
+	 */
+	WordColumn *parsed;
+	const uint32 *parsed_rows;	/* their row for each accepted row */
+	uint32		batch_start;	/* index of our batch in "accepted" */
 } ScanSource;
 
 /* ---- the source ---- */
@@ -93,15 +103,43 @@ scan_desc(const ScanSource *self)
 	return self->scan->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor;
 }
 
+/* Keeps a column that the quals have fetched, if it would be expensive to fetch again. */
+static void
+keep_parsed(ScanSource *self, int column, const WordColumn *words, const uint32 *fetched,
+			uint32 count)
+{
+	if (self->accepted_count > 0 || count != self->slice_length ||
+		 CurrentMemoryContext != self->memory.context ||
+		!scan_parses_text(self->scan, self->loaders[column]) ||
+		 memcmp(fetched, self->rows, count * sizeof(uint32)) != 0)
+		return;
+	if (self->parsed == NULL)
+		self->parsed = palloc0_array(WordColumn, scan_desc(self)->natts);
+	self->parsed[column] = *words;
+}
+
+static WordColumn
+fetch_parsed(const ScanSource *self, int column, const uint32 *rows, uint32 count)
+{
+	LakeArena  *arena = lake_current_arena();
+
+	if (!self->is_filtering)
+		rows = word_select_rows(arena, self->parsed_rows + self->batch_start, rows, count);
+	return word_select(arena, &self->parsed[column], rows, count);
+}
+
 static WordColumn
 scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 				  BatchAttempt *attempt)
 {
 	ScanSource *self = (ScanSource *) source;
+	WordColumn	words;
 
 	/* A join can hold a batch while its cursor is rolled back to a savepoint. */
 	if (unlikely(self->scan->binding.pending != NULL))
 		pending_scan_check(self->scan);
+	if (self->parsed != NULL && column >= 0 && self->parsed[column].values != NULL)
+		return fetch_parsed(self, column, rows, count);
 	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
 	if (unlikely(column < 0))
 		return scan_fetch_row_identity(self->scan, column + 1, rows, count, attempt);
@@ -112,8 +150,11 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 		self->loaders[column] = word_loader_create(self->scan, column);
 		MemoryContextSwitchTo(caller);
 	}
-	return scan_fetch_words(self->scan, self->loaders[column], rows, count,
-							self->is_filtering || attempt->defers_errors, attempt);
+	words = scan_fetch_words(self->scan, self->loaders[column], rows, count,
+							 self->is_filtering || attempt->defers_errors, attempt);
+	if (self->is_filtering && !attempt->is_abandoned)
+		keep_parsed(self, column, &words, rows, count);
+	return words;
 }
 
 static bool
@@ -376,6 +417,7 @@ apply_quals(ScanSource *self, uint32 *rows, uint32 count, bool may_stop)
 			return passed;
 		}
 	}
+	self->parsed = NULL;
 	self->untested_count = count;
 	self->tested_count = 0;
 	return 0;
@@ -394,8 +436,10 @@ filter_slice(ScanSource *self, bool may_stop)
 	uint32		count;
 
 	self->slice_start = self->input_done;
+	self->slice_length = length;
 	self->rows = reader_rows(self, self->slice_start);
 	self->is_filtering = true;
+	self->parsed_rows = rows;
 	count = apply_quals(self, rows, apply_filters(self, rows, length), may_stop);
 	self->is_filtering = false;
 	memcpy(self->accepted + self->accepted_count, count == length ? self->rows :
@@ -449,6 +493,7 @@ scan_source_next(BatchSource *source, uint32 limit, bool may_stop)
 	while (self->returned_count == self->accepted_count)
 	{
 		self->accepted_count = self->returned_count = 0;
+		self->parsed = NULL;
 		if (self->tested_count < self->untested_count)
 		{
 			filter_by_row(self, may_stop);
@@ -464,10 +509,11 @@ scan_source_next(BatchSource *source, uint32 limit, bool may_stop)
 			return count;
 		}
 		while (self->accepted_count <= limit / 2 && self->input_done < self->input_count &&
-			   self->tested_count == self->untested_count)
+			   self->tested_count == self->untested_count && self->parsed == NULL)
 			filter_slice(self, may_stop);
 	}
 	count = Min(limit, self->accepted_count - self->returned_count);
+	self->batch_start = self->returned_count;
 	self->rows = self->accepted + self->returned_count;
 	self->returned_count += count;
 	return count;

@@ -161,6 +161,14 @@ passes_domain(LakeScan *scan, WordLoader *loader, const WordColumn *values, uint
 	return domain_batch_passes(loader->domain, values, count);
 }
 
+bool
+scan_parses_text(LakeScan *scan, const WordLoader *loader)
+{
+	const ScanColumn *column = find_column(scan, loader->attribute);
+
+	return column != NULL && column->converter->text_form != NULL;
+}
+
 WordColumn
 scan_fetch_words(LakeScan *scan, WordLoader *loader, const uint32 *rows, uint32 count,
 				 bool missing_ok, BatchAttempt *attempt)

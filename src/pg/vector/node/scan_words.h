@@ -31,7 +31,10 @@ extern WordLoader *word_loader_create(const LakeScan *scan, int attribute);
 extern WordColumn scan_fetch_words(LakeScan *scan, WordLoader *loader, const uint32 *rows,
 								   uint32 count, bool missing_ok, BatchAttempt *attempt);
 
-/* Likewise for the ctid or the whole row of a statement's target. */
+/* Are an attribute's values made by the input function of their type? */
+extern bool scan_parses_text(LakeScan *scan, const WordLoader *loader);
+
+/* Like scan_fetch_words(), for the ctid or the whole row of a statement's target. */
 extern WordColumn scan_fetch_row_identity(LakeScan *scan, AttrNumber attnum, const uint32 *rows,
 										  uint32 count, BatchAttempt *attempt);
 
