@@ -84,6 +84,33 @@ utf8_errors(const uint8_t *pos)
 	return (continues ^ must_continue) | is_banned | is_overlong | is_no_character;
 }
 
+static inline bool
+is_zero_block(ByteBlock block)
+{
+	uint64_t	words[2];
+
+	memcpy(words, &block, sizeof words);
+	return (words[0] | words[1]) == 0;
+}
+
+/* Long text is tested for other characters than ASCII in stretches of this many bytes. */
+#define STRETCH_BYTES (8 * sizeof(ByteBlock))
+
+/* Are the stretch at pos and its context ASCII without NUL? */
+static inline bool
+is_plain_stretch(const uint8_t *pos)
+{
+	ByteBlock	bytes = load_block(pos - UTF8_CONTEXT);
+	ByteBlock	flags = bytes | (bytes - 1);
+
+	for (size_t i = 0; i < STRETCH_BYTES; i += sizeof bytes)
+	{
+		bytes = load_block(pos + i);
+		flags |= bytes | (bytes - 1);
+	}
+	return is_zero_block(flags & 0x80);
+}
+
 /*
  * Validates the text from pos to end, without a branch for each character.  The last block overlaps
  * the one before.  So a block and its context must precede end, and a context must precede pos.
@@ -92,13 +119,18 @@ static bool
 blocks_are_valid(const uint8_t *pos, const uint8_t *end)
 {
 	ByteBlock	errors = utf8_errors(end - sizeof errors);
-	uint64_t	words[2];
 	bool		is_truncated = end[-1] >= 0xc0 || end[-2] >= 0xe0 || end[-3] >= 0xf0;
 
+	for (; end - pos > (ptrdiff_t) STRETCH_BYTES; pos += STRETCH_BYTES)
+	{
+		if (is_plain_stretch(pos))
+			continue;
+		for (size_t i = 0; i < STRETCH_BYTES; i += sizeof errors)
+			errors |= utf8_errors(pos + i);
+	}
 	for (; end - pos > (ptrdiff_t) sizeof errors; pos += sizeof errors)
 		errors |= utf8_errors(pos);
-	memcpy(words, &errors, sizeof words);
-	return (words[0] | words[1]) == 0 && !is_truncated;
+	return is_zero_block(errors) && !is_truncated;
 }
 
 bool
@@ -112,7 +144,7 @@ text_is_valid(LakeBytes text)
 	{
 		size_t		len;
 
-		if (left >= 8)
+		if (left >= 8 && (left < 2 * STRETCH_BYTES || left == text.len))
 		{
 			uint64_t	word = bits_load_u64le(pos);
 
@@ -136,23 +168,37 @@ text_is_valid(LakeBytes text)
 	return true;
 }
 
+/*
+ * Returns the start of one of four pieces that cover a text of width to 4 * width bytes.  They
+ * overlap, because the end of a loop over a short text cannot be predicted.
+ */
+static inline const uint8_t *
+piece_of(LakeBytes text, size_t width, size_t number)
+{
+	return text.data + (text.len - width) * number / 3;
+}
+
 bool
 text_is_ascii(LakeBytes text)
 {
+	const size_t width = 2 * sizeof(ByteBlock);
+	ByteBlock	blocks = {0};
 	uint64_t	bits = 0;
 
-	if (text.len < sizeof bits)
+	if (text.len < width)
 	{
-		for (size_t i = 0; i < text.len; i++)
+		for (size_t i = 0; text.len < sizeof bits && i < text.len; i++)
 			bits |= text.data[i];
+		for (size_t i = 0; text.len >= sizeof bits && i < 4; i++)
+			bits |= bits_load_u64le(piece_of(text, sizeof bits, i));
+		return (bits & 0x8080808080808080u) == 0;
 	}
-	else
-	{
-		for (size_t i = 0; i < text.len - sizeof bits; i += sizeof bits)
-			bits |= bits_load_u64le(text.data + i);
-		bits |= bits_load_u64le(text.data + text.len - sizeof bits);
-	}
-	return (bits & 0x8080808080808080u) == 0;
+	for (; text.len > 4 * width; text.data += width, text.len -= width)
+		blocks |= load_block(text.data) | load_block(text.data + sizeof blocks);
+	for (size_t i = 0; i < 4; i++)
+		blocks |= load_block(piece_of(text, width, i)) |
+			load_block(piece_of(text, width, i) + sizeof blocks);
+	return is_zero_block(blocks & 0x80);
 }
 
 size_t

@@ -305,13 +305,39 @@ varlena_size(LakeBytes value)
 #define STEP_BYTES ((size_t) 4 << 20)
 
 static inline void
+copy_data(void *varlena, LakeBytes value)
+{
+	if (likely(value.len > 0 && value.len <= STEP_BYTES))
+		memcpy((char *) varlena + VARHDRSZ, value.data, value.len);
+	else if (value.len > 0)
+		long_copy((char *) varlena + VARHDRSZ, value.data, value.len);
+}
+
+static inline void
 build_varlena(void *dst, LakeBytes value)
 {
 	SET_VARSIZE(dst, value.len + VARHDRSZ);
-	if (likely(value.len > 0 && value.len <= STEP_BYTES))
-		memcpy(VARDATA(dst), value.data, value.len);
-	else if (value.len > 0)
-		long_copy(VARDATA(dst), value.data, value.len);
+	copy_data(dst, value);
+}
+
+/*
+ * Sets converter->done to the number of rows that fit the budget, and returns the aligned size of
+ * their varlenas.
+ */
+static Size
+fit_rows(ColumnConverter *converter, const LakeBytes *in, const uint32 *selection, uint32 count,
+		 const bool *nulls)
+{
+	Size		total = 0;
+	uint32		done = 0;
+
+	for (; done < count && (total < converter->budget || done == 0); done++)
+	{
+		if (!nulls[done])
+			total += INTALIGN(varlena_size(in[selection[done]]));
+	}
+	converter->done = done;
+	return total;
 }
 
 /* Copies byte strings to varlenas until the memory budget is exhausted. */
@@ -321,20 +347,10 @@ bytes_rows(ColumnConverter *converter, const LakeVector *vector,
 		   Datum *values, const bool *nulls)
 {
 	const LakeBytes *in = vector->values;
-	Size		total = 0;
-	char	   *out;
+	Size		total = fit_rows(converter, in, selection, count, nulls);
+	char	   *out = lake_alloc_raw(lake_arena_of(context), total);
 
-	converter->done = 0;
-	while (converter->done < count &&
-		   (total < converter->budget || converter->done == 0))
-	{
-		uint32		i = converter->done++;
-
-		if (!nulls[i])
-			total += INTALIGN(varlena_size(in[selection[i]]));
-	}
 	count = converter->done;
-	out = lake_alloc_raw(lake_arena_of(context), total);
 	for (uint32 i = 0; i < count; i++)
 	{
 		LakeBytes	value;
@@ -418,21 +434,39 @@ text_check(LakeBytes text)
 		validate_text(text);
 }
 
-/* ConvertRows function for strings in a UTF-8 database. */
+/*
+ * ConvertRows function for strings in a UTF-8 database.  It validates all copies at once, with
+ * spaces in place of their headers and padding, because the ends of strings cannot be predicted.
+ */
 static void
 text_rows(ColumnConverter *converter, const LakeVector *vector,
 		  const uint32 *selection, uint32 count, MemoryContext context,
 		  Datum *values, const bool *nulls)
 {
 	const LakeBytes *in = vector->values;
+	Size		total = fit_rows(converter, in, selection, count, nulls);
+	char	   *start = lake_alloc_raw(lake_arena_of(context), total);
+	char	   *out = start;
 
-	/* Check only the rows that fit, since all can refer to one long string. */
-	bytes_rows(converter, vector, selection, count, context, values, nulls);
 	count = converter->done;
 	for (uint32 i = 0; i < count; i++)
 	{
+		Size		size;
+
+		values[i] = nulls[i] ? 0 : PointerGetDatum(out);
+		if (nulls[i])
+			continue;
+		size = INTALIGN(in[selection[i]].len + VARHDRSZ);
+		memset(out + size - ALIGNOF_INT, ' ', ALIGNOF_INT);
+		memset(out, ' ', VARHDRSZ);
+		copy_data(out, in[selection[i]]);
+		out += size;
+	}
+	validate_text((LakeBytes) {(const uint8 *) start, total});
+	for (uint32 i = 0; i < count; i++)
+	{
 		if (!nulls[i])
-			text_check(in[selection[i]]);
+			SET_VARSIZE(DatumGetPointer(values[i]), in[selection[i]].len + VARHDRSZ);
 	}
 }
 

@@ -93,6 +93,38 @@ nul_is_rejected_at_every_offset(LakeArena *arena)
 	}
 }
 
+/* Each range of lengths has a loop of its own. */
+static void
+other_bytes_are_found_anywhere_in_ascii(LakeArena *arena)
+{
+	uint8_t		data[420];
+
+	(void) arena;
+	memset(data, 'x', sizeof data);
+	for (size_t len = 0; len <= sizeof data; len++)
+	{
+		LakeBytes	text = {data + sizeof data - len, len};
+
+		CHECK(text_is_ascii(text) && text_is_valid(text));
+		for (size_t at = sizeof data - len; at < sizeof data; at++)
+		{
+			data[at] = 0;
+			CHECK(!text_is_valid(text));
+			data[at] = 0xc3;
+			CHECK(!text_is_ascii(text) && !text_is_valid(text));
+			if (at + 1 < sizeof data)
+			{
+				data[at + 1] = 0xa9;
+				CHECK(text_is_valid(text));
+				data[at] = 0xe6;
+				CHECK(!text_is_valid(text));
+				data[at + 1] = 'x';
+			}
+			data[at] = 'x';
+		}
+	}
+}
+
 static void
 prefix_counts_code_points(LakeArena *arena)
 {
@@ -315,6 +347,7 @@ static const UnitTest tests[] = {
 	UNIT(invalid_utf8_is_rejected_at_every_offset),
 	UNIT(long_and_short_utf8_are_judged_alike),
 	UNIT(nul_is_rejected_at_every_offset),
+	UNIT(other_bytes_are_found_anywhere_in_ascii),
 	UNIT(prefix_counts_code_points),
 	UNIT(code_points_round_trip),
 	UNIT(percent_decode_keeps_malformed_escapes),
