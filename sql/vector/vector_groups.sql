@@ -68,6 +68,23 @@ SELECT verify(query), properties(query, '{Groups Needed}') FROM unnest(ARRAY[
     'SELECT min(k) FROM @ GROUP BY k, part ORDER BY 1 FETCH FIRST ROW WITH TIES']) query;
 SELECT properties('SELECT u FROM @ GROUP BY u HAVING u > min(k) * 0 + 9 ORDER BY 1 LIMIT 1', '{Rows Removed by Filter}', 'ANALYZE');
 
+-- Adjacent rows with the same keys are looked up once, also among nulls and when groups spill.
+CALL create_twins('_runs', $$
+    SELECT g AS id, nullif(g / 3 % 2500, 1)::int8 * 1000003 - 1000003 * 2 AS visitor, g / 4 % 2 AS side, nullif(g / 6 % 900, 7) || ' s' AS s
+    FROM generate_series(1, 15000) g$$);
+CREATE VIEW run_queries AS SELECT unnest(ARRAY[
+    'SELECT visitor, count(*), sum(id) FROM @_runs GROUP BY 1', 'SELECT visitor, side, s, min(id) FROM @_runs GROUP BY 1, 2, 3',
+    'SELECT s, count(DISTINCT visitor), mode() WITHIN GROUP (ORDER BY side) FROM @_runs GROUP BY 1']) AS query;
+SELECT verify(query) FROM run_queries;
+SET work_mem = '64kB';
+SELECT verify(query) FROM run_queries;
+RESET work_mem;
+
+-- Under a LIMIT without an order, the groups that are returned have all of their rows.
+SELECT verify(format($$SELECT count(*), bool_and(some_groups::text IN (SELECT every_group::text FROM (SELECT %1$s, count(*), sum(id) FROM heap_runs WHERE %2$s GROUP BY %1$s) every_group))
+                       FROM (SELECT %1$s, count(*), sum(id) FROM @_runs WHERE %2$s GROUP BY %1$s LIMIT 40) some_groups$$, keys, condition))
+FROM unnest(ARRAY['visitor', 'visitor, s', 's, side, id % 1000']) keys, unnest(ARRAY['true', 'id > 50']) condition;
+
 -- Few groups are combined from partial states, and many are divided among the processes.
 SET parallel_setup_cost = 0;
 SET parallel_tuple_cost = 1000;

@@ -18,7 +18,9 @@ typedef struct GroupTable
 	bool		is_full;
 	WordCache  *cache;			/* NULL if the keys are cheap to hash */
 	LakeArena  *batch;			/* of the current lookup */
-	uint64_t   *hashes;			/* of its rows, in their high halves */
+	uint64_t   *hashes;			/* of its runs, in their high halves */
+	const uint32_t *runs;		/* the run of each of its rows */
+	int			batches_to_skip;	/* before looking for runs again */
 } GroupTable;
 
 /*

@@ -27,6 +27,10 @@
 /* Partitions with this many bytes of groups stay in the CPU cache. */
 #define PARTITION_BYTES		((Size) 1 << 20)
 
+/* The filters for a LIMIT's groups are oversized, since each false match has a page read. */
+#define KEY_FILTER_BYTES	((Size) 32 << 10)
+#define KEY_FILTER_CAPACITY 16384
+
 /* A pass starts with room for as many groups as the last one, up to this number. */
 #define MAX_RESERVED_GROUPS 250000
 
@@ -249,11 +253,11 @@ finish_distinct(VectorAgg *agg, AggInput *input)
 
 /* ---- accumulating ---- */
 
-/* Looks up the groups of the reader's slice, and creates them if there is room. */
+/* Looks up the groups of count rows, and creates them if there is room. */
 static const uint32 *
-find_groups(VectorAgg *agg, const WordColumn *stored)
+find_groups(VectorAgg *agg, const WordColumn *stored, uint32 count)
 {
-	return group_table_lookup(agg->groups, lake_current_arena(), stored, agg->reader.count,
+	return group_table_lookup(agg->groups, lake_current_arena(), stored, count,
 							  agg->value_context->mem_allocated);
 }
 
@@ -262,6 +266,63 @@ static bool
 has_enough_groups(const VectorAgg *agg)
 {
 	return agg->enough_groups > 0 && agg->groups->keys.records.count >= agg->enough_groups;
+}
+
+/* Returns a filter for the values that a key has in the groups, or NULL if none would help. */
+static KeyFilter *
+create_key_filter(const VectorAgg *agg, int key)
+{
+	const RecordArray *records = &agg->groups->keys.records;
+	const WordColumn *columns;
+	Word		min = PG_INT64_MAX;
+	Word		max = PG_INT64_MIN;
+	KeyFilter  *filter;
+
+	if (records->types[key]->hash != NULL || records->columns[key].has_nulls ||
+		records->count > VECTOR_ROWS)
+		return NULL;
+	columns = record_array_range(lake_current_arena(), records, key + 1, 0, records->count);
+	for (uint32 i = 0; i < records->count; i++)
+	{
+		min = Min(min, columns[key].values[i]);
+		max = Max(max, columns[key].values[i]);
+	}
+	filter = key_filter_create(lake_arena_of(agg->pass_context), records->types[key],
+							   KEY_FILTER_CAPACITY, min, max, KEY_FILTER_BYTES);
+	if (filter != NULL)
+		key_filter_add(filter, &columns[key], records->count);
+	return filter;
+}
+
+/*
+ * When there are enough groups, removes most rows of other groups from a batch.  Testing the cheap
+ * keys first saves reading the others.
+ */
+static void
+filter_by_keys(VectorAgg *agg, BatchSource *source, InputBatch *batch)
+{
+	if (agg->key_filters == NULL)
+	{
+		agg->key_filters = MemoryContextAlloc(agg->pass_context,
+											  agg->key_count * sizeof *agg->key_filters);
+		for (int i = 0; i < agg->key_count; i++)
+			agg->key_filters[i] = create_key_filter(agg, i);
+	}
+	for (int i = 0; i < agg->key_count && batch->count > 0; i++)
+	{
+		WordColumn	keys;
+		uint32	   *rows;
+
+		if (agg->key_filters[i] == NULL)
+			continue;
+		keys = source->fetch(source, agg->stored_columns[i], batch->rows, batch->count,
+							 &agg->reader.attempt);
+		if (agg->reader.attempt.is_abandoned)
+			return;
+		rows = palloc(batch->count * sizeof *rows);
+		batch->count = key_filter_test(agg->key_filters[i], &keys, batch->rows, batch->count, rows);
+		batch->rows = rows;
+	}
 }
 
 static int
@@ -275,7 +336,7 @@ static void
 separate_absent(VectorAgg *agg, BatchSource *source, const WordColumn *stored, InputBatch *batch)
 {
 	LakeArena  *arena = lake_current_arena();
-	const uint32 *ids = find_groups(agg, stored);
+	const uint32 *ids = find_groups(agg, stored, batch->count);
 	const uint32 *absent = has_enough_groups(agg) ? word_all_rows() :
 		find_positions(ids, batch->count, false, &batch->absent_count);
 	const uint32 *present = find_positions(ids, batch->count, true, &batch->count);
@@ -303,6 +364,10 @@ fetch_batch(VectorAgg *agg, BatchSource *source, InputBatch *batch)
 	WordColumn *known = palloc0(sizeof *known * agg->input_width);
 
 	*batch = (InputBatch) {agg->reader.rows, only_group, agg->reader.count};
+	if (has_enough_groups(agg) && agg->is_grouped)
+		filter_by_keys(agg, source, batch);
+	if (batch->count == 0)
+		return;
 	for (int i = 0; i < agg->stored_count && agg->is_grouped; i++)
 	{
 		stored[i] = source->fetch(source, agg->stored_columns[i], batch->rows, batch->count,
@@ -314,7 +379,7 @@ fetch_batch(VectorAgg *agg, BatchSource *source, InputBatch *batch)
 	{
 		batch->arguments = agg_input_fetch(agg, source, batch->rows, batch->count, known);
 		if (agg->is_grouped && !agg->reader.attempt.is_abandoned)
-			batch->ids = find_groups(agg, stored);
+			batch->ids = find_groups(agg, stored, batch->count);
 	}
 	if (agg->groups->is_full && !agg->reader.attempt.is_abandoned)
 	{
@@ -386,7 +451,7 @@ consume_batch(VectorAgg *agg, BatchSource *source)
 	if (count > 0)
 	{
 		fetch_batch(agg, source, &batch);
-		if (batch_reader_end(&agg->reader))
+		if (batch_reader_end(&agg->reader) && batch.count + batch.absent_count > 0)
 			apply_batch(agg, &batch);
 	}
 	MemoryContextSwitchTo(caller);
@@ -411,6 +476,7 @@ begin_pass(VectorAgg *agg)
 	agg->groups = create_table(agg, agg->pass_context, agg->stored_types, agg->stored_count,
 							   agg->key_count, agg->state_size, last_count);
 	agg->rows_read = 0;
+	agg->key_filters = NULL;
 	/* Without GROUP BY, there is one group even if there are no rows. */
 	if (!agg->is_grouped)
 		record_array_add(&agg->groups->keys.records, NULL, 0);

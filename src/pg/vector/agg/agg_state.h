@@ -5,6 +5,7 @@
 #define LAKE_AGG_STATE_H
 
 #include "kernel/group_table.h"
+#include "kernel/key_filter.h"
 #include "pg/vector/agg/accumulator.h"
 #include "pg/vector/agg/collector.h"
 #include "pg/vector/expr/expr_node.h"
@@ -87,6 +88,7 @@ typedef struct VectorAgg
 	BatchSource *output;
 	VectorExpr *top_groups;		/* NULL without ORDER BY and LIMIT */
 	uint32		enough_groups;	/* if any groups will do; otherwise 0 */
+	KeyFilter **key_filters;	/* by key, once there are enough groups */
 
 	/* If the node is parallel-aware */
 	Exchange   *exchange;		/* NULL otherwise */
