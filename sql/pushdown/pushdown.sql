@@ -125,7 +125,7 @@ BEGIN
         (provider = icu, locale = 'und', deterministic = false);
 EXCEPTION WHEN feature_not_supported THEN
     -- The server was built without ICU.  Only the flag matters here.
-    CREATE COLLATION loose (locale = 'C.utf8');
+    CREATE COLLATION loose (locale = 'C.utf-8');
     UPDATE pg_collation SET collisdeterministic = false WHERE collname = 'loose';
 END $$;
 SELECT * FROM ask('text_bounds', ARRAY[

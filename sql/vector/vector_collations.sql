@@ -59,6 +59,12 @@ SELECT name, verify(format('SELECT k, min(s COLLATE %s), max(s COLLATE %1$s) FRO
        verify(format('SELECT id, rank() OVER (ORDER BY s COLLATE %s DESC) FROM @_words', name))
 FROM collations;
 RESET work_mem;
+-- With a recent glibc, C.UTF-8 is compared by bytes.
+CREATE COLLATION code_points (locale = 'C.UTF-8');
+SELECT verify(query) FROM unnest(ARRAY[
+    'SELECT min(s COLLATE code_points), max(s COLLATE code_points) FROM @_words GROUP BY k',
+    'SELECT id FROM @_words ORDER BY s COLLATE code_points DESC NULLS LAST, id LIMIT 9',
+    $$SELECT count(*) FROM @_words WHERE s COLLATE code_points BETWEEN 'H' AND 'é'$$]) query;
 SET client_min_messages = debug1;
 SELECT count(m) FROM (SELECT max(s COLLATE plain) AS m FROM lake_words GROUP BY k) s;
 SELECT count(m) FROM (SELECT max(s COLLATE shifted) AS m FROM lake_words GROUP BY k) s;

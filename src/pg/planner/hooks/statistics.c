@@ -36,6 +36,7 @@
 #include "pg/planner/sample_stats.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/util/collation_order.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
@@ -221,7 +222,7 @@ add_bounds(StatisticRow *row, const LakeColumn *column, ColumnEstimate *estimate
 		return;
 	if (column->field->type->kind == LAKE_STRING &&
 		(GetDatabaseEncoding() != PG_UTF8 ||
-		 !(is_single || compat_collation_is_c(column->collation))))
+		 !(is_single || collation_is_bytewise(column->collation))))
 		return;
 	clamp_quantiles(column->field->type, &estimate->quantiles,
 					ordered_types[entry].min, ordered_types[entry].max);

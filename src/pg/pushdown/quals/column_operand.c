@@ -20,6 +20,7 @@
 #include "pg/datum/typemap.h"
 #include "pg/pushdown/quals/column_operand.h"
 #include "pg/pushdown/quals/member_path.h"
+#include "pg/util/collation_order.h"
 #include "pg/util/compat.h"
 
 /*
@@ -245,7 +246,7 @@ column_operand_sort_field(const LakeRelation *relation, Index varno, Node *node,
 	if (!column_operand_match(relation, varno, node, &operand))
 		return NULL;
 	if (type_is_collatable(operand.type_oid) &&
-		!(OidIsValid(collation) && compat_collation_is_c(collation)))
+		!(OidIsValid(collation) && collation_is_bytewise(collation)))
 		return NULL;
 
 	/*

@@ -30,6 +30,7 @@
 #include "pg/pushdown/quals/number_range.h"
 #include "pg/pushdown/quals/padded_range.h"
 #include "pg/pushdown/quals/time_range.h"
+#include "pg/util/collation_order.h"
 #include "pg/util/compat.h"
 
 /* The most elements that are translated one by one.  Every row is tested against each. */
@@ -64,7 +65,7 @@ is_bytewise(const Comparison *comparison, const Operand *operand)
 	if (!OidIsValid(comparison->collation))
 		return false;
 	if (is_inequality(comparison->op))
-		return compat_collation_is_c(comparison->collation);
+		return collation_is_bytewise(comparison->collation);
 	return get_collation_isdeterministic(comparison->collation) &&
 		(comparison->op < PREDICATE_ILIKE || case_fold_is_supported(comparison->collation));
 }

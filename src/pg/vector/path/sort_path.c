@@ -19,6 +19,7 @@
 
 #include "compute/top_n.h"
 #include "pg/pushdown/evaluation.h"
+#include "pg/util/collation_order.h"
 #include "pg/util/compat.h"
 #include "pg/vector/path/sort_path.h"
 #include "pg/vector/path/vector_path.h"
@@ -178,7 +179,7 @@ is_locale_order(const PathKey *pathkey)
 
 	return (pathkey->pk_opfamily == TEXT_BTREE_FAM_OID ||
 			pathkey->pk_opfamily == BPCHAR_BTREE_FAM_OID) && OidIsValid(collation) &&
-		get_collation_isdeterministic(collation) && !compat_collation_is_c(collation);
+		get_collation_isdeterministic(collation) && !collation_is_bytewise(collation);
 }
 
 void

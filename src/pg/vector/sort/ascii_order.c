@@ -22,6 +22,7 @@
 #include "utils/varlena.h"
 
 #include "base/bits.h"
+#include "pg/util/collation_order.h"
 #include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
 #include "pg/vector/function/function_kernel.h"
@@ -157,7 +158,7 @@ ascii_order_create(Oid collation)
 	if (!OidIsValid(collation) || !get_collation_isdeterministic(collation))
 		return NULL;
 	order = palloc(sizeof *order);
-	*order = (AsciiOrder) {collation, compat_collation_is_c(collation)};
+	*order = (AsciiOrder) {collation, collation_is_bytewise(collation)};
 	order->calls_left = CALLS_BEFORE_WEIGHTS;
 	for (int i = 0; i < lengthof(order->ranks); i++)
 		order->ranks[i] = i;
