@@ -2,6 +2,7 @@
 
 Environment:
   SCALE     the scale factor (default 1)
+  CODEC     of the files: zstd (the default) or snappy
   SUITES    some of: tpch tpcds clickbench everyday dashboard application job single local heap elapsed small cancel,
             or one of the first five followed by "-stock", or one of TYPED_SUITES or BEST_GOALS
   CLICKBENCH_QUERIES  the file postgresql/queries.sql of ClickBench, without which that suite is left out
@@ -46,7 +47,8 @@ GOALS |= {"job": (None, 2.5), "single": (1, 2), "local": (1, None), "heap": (Non
 TYPED_SUITES = ["dashboard-typed", "dashboard-stock-typed", "application-typed"]
 TYPED_GOALS = 1.1, 2
 # These are compared with the fastest engine of peer.py for each query: goals for the geometric mean
-BEST_GOALS = {"tpch-best": 0.85, "clickbench-best": 1.15}
+BEST_GOALS = {"tpch-best": 0.75, "clickbench-best": 0.85} if analytics_data.CODEC == "zstd" else \
+    {"tpch-best": 0.95, "clickbench-best": 1.25}
 ALL_SUITES = [*GOALS, *TYPED_SUITES, *BEST_GOALS, "elapsed", "small", "cancel"]
 SUITES = os.environ.get("SUITES", "").split() or [
     suite for suite in ALL_SUITES if (CLICKBENCH_QUERIES or not suite.startswith("clickbench")) and

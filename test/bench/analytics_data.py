@@ -65,12 +65,13 @@ library = next(file for file in importlib.metadata.files("duckdb-extension-tpcds
 db = duckdb.connect(config={"temp_directory": sys.argv[1] + "/temp"})
 db.execute(f"LOAD '{library.locate()}'; SET enable_progress_bar = false; CALL dsdgen(sf = {sys.argv[2]})")
 for table, in db.execute("SHOW TABLES").fetchall():
-    db.execute(f"COPY {table} TO '{sys.argv[1]}/{table}.parquet'")
+    db.execute(f"COPY {table} TO '{sys.argv[1]}/{table}.parquet' (COMPRESSION {sys.argv[3]})")
 with open(sys.argv[1] + "/queries.json", "w") as file:
     json.dump(db.execute("FROM tpcds_queries()").fetchall(), file)
 """
 
 JOB_QUERIES = os.environ.get("JOB_QUERIES")
+CODEC = os.environ.get("CODEC") or "zstd"
 
 Query = collections.namedtuple("Query", "name sql duckdb_sql")
 
@@ -141,14 +142,16 @@ def generate_job(directory, scale):
                          f"uniform(i + {len(table)} * rows(500000), {seed}, rows(100000))")
                 columns.append(f"({value})::{kind} AS {column}")
             rows = 20 if table.endswith("_type") else f"rows({500000 if re.search('movie_|_info', table) else 100000})"
-            db.execute(f"COPY (SELECT {', '.join(columns)} FROM range({rows}) r (i)) TO '{directory}/{table}.parquet'")
+            db.execute(f"COPY (SELECT {', '.join(columns)} FROM range({rows}) r (i))"
+                       f" TO '{directory}/{table}.parquet' (COMPRESSION {CODEC})")
 
 
 def generate_tpch(directory, scale):
     subprocess.run((pathlib.Path(sys.executable).with_name("tpchgen-cli"), "parquet",
-                    "-s", scale, "-o", directory), check=True)
+                    "-s", scale, "-o", directory, "-c", "ZSTD(1)" if CODEC == "zstd" else CODEC), check=True)
     with duckdb.connect(config={"temp_directory": str(directory / "temp")}) as db:
-        db.execute(f"COPY ({EVENTS % (directory / 'lineitem.parquet')}) TO '{directory}/events.parquet'")
+        db.execute(f"COPY ({EVENTS % (directory / 'lineitem.parquet')})"
+                   f" TO '{directory}/events.parquet' (COMPRESSION {CODEC})")
 
 
 def generate_by_script(directory, scale, dataset):
@@ -158,14 +161,14 @@ def generate_by_script(directory, scale, dataset):
     with duckdb.connect(config={"temp_directory": str(directory / "temp")}) as db:
         db.execute(f"SET enable_progress_bar = false; {MACROS % scale}; {script.replace('{filler}', filler)}")
         for table, in db.execute("SHOW TABLES").fetchall():
-            db.execute(f"COPY {table} TO '{directory}/{table}.parquet'")
+            db.execute(f"COPY {table} TO '{directory}/{table}.parquet' (COMPRESSION {CODEC})")
 
 
 def generate(cache, scale, dataset="tpch"):
     """Returns a directory with a Parquet file for each table."""
-    directory = pathlib.Path(cache, f"{dataset}-{scale}")
+    directory = pathlib.Path(cache, f"{dataset}-{scale}-{CODEC}")
     if not directory.exists():
-        partial = pathlib.Path(cache, f"{dataset}-{scale}.partial")
+        partial = pathlib.Path(cache, f"{dataset}-{scale}-{CODEC}.partial")
         shutil.rmtree(partial, ignore_errors=True)
         partial.mkdir()
         if dataset == "tpch":
@@ -173,7 +176,7 @@ def generate(cache, scale, dataset="tpch"):
         elif dataset == "job":
             generate_job(partial, scale)
         elif dataset == "tpcds":
-            subprocess.run((os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DSDGEN, partial, scale), check=True)
+            subprocess.run((os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DSDGEN, partial, scale, CODEC), check=True)
         else:
             generate_by_script(partial, scale, dataset)
         partial.rename(directory)
