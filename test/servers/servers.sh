@@ -178,6 +178,19 @@ install_rest()
 	provide rest from_pom RestFixture.pom "$(cksum <"$HERE/RestFixture.pom")"
 }
 
+# Creates and drops a table.  The first one makes the server load the AWS SDK, which on a busy
+# machine takes longer than a client waits.  An earlier attempt may have created either object.
+warm_up_rest()
+{
+	local namespaces=$REST_URI/v1/namespaces
+
+	http --json '{"namespace": ["warm_up"]}' "$namespaces" &&
+		http --json '{"name": "t", "schema": {"type": "struct", "fields": []}}' \
+			"$namespaces/warm_up/tables" &&
+		http --fail --request DELETE "$namespaces/warm_up/tables/t?purgeRequested=true" &&
+		http --fail --request DELETE "$namespaces/warm_up"
+}
+
 start_rest()
 {
 	publish REST_URI="http://127.0.0.1:$port" \
@@ -190,6 +203,7 @@ start_rest()
 		s3.endpoint="$S3_ENDPOINT" s3.path-style-access=true \
 		s3.access-key-id="$S3_ACCESS_KEY_ID" s3.secret-access-key="$S3_SECRET_ACCESS_KEY"
 	await rest http --fail "$REST_URI/v1/config"
+	await rest warm_up_rest
 }
 
 install_rest_postgres()
