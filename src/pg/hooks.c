@@ -32,6 +32,7 @@
 #include "pg/executor/modify/hash_join_keys.h"
 #include "pg/executor/modify/statement_start.h"
 #include "pg/executor/modify/upsert.h"
+#include "pg/executor/scan/cursor_sort.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scroll_cursor.h"
@@ -173,8 +174,9 @@ may_prefetch(const char *text, int options)
 static PlannedStmt *
 rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 {
-	bool		may_scroll = (options & CURSOR_OPT_FAST_PLAN) && !(options & CURSOR_OPT_NO_SCROLL);
-	bool		is_volatile = may_scroll && contain_volatile_functions((Node *) query);
+	bool		is_cursor = (options & CURSOR_OPT_FAST_PLAN) != 0;
+	bool		may_scroll = is_cursor && !(options & CURSOR_OPT_NO_SCROLL);
+	bool		is_volatile = is_cursor && contain_volatile_functions((Node *) query);
 	Expansion	expansion;
 	bool		prefetches;
 	PlannedStmt *plan;
@@ -190,6 +192,8 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 	prefetches = !expansion.has_checks && vector_hooks.rewrite(query, may_prefetch(text, options));
 	plan = expansion_plan(&expansion, plan_rewritten, COMPAT_PLANNER_ARGUMENTS);
 	vector_hooks.finish_plan(query, plan, prefetches);
+	if (is_cursor && !is_volatile)
+		cursor_sort_plan(plan);
 	if (may_scroll)
 		scroll_cursor_plan(plan, is_volatile);
 	return plan;

@@ -20,6 +20,7 @@
 #include "pg/ddl/import_schema.h"
 #include "pg/executor/modify/direct_modify.h"
 #include "pg/executor/modify/modify.h"
+#include "pg/executor/scan/cursor_sort.h"
 #include "pg/executor/scan/explain.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan.h"
@@ -70,6 +71,7 @@ _PG_init(void)
 	xact_init(record_ddl);
 	time_travel_init();
 	vector_hooks.init();
+	cursor_sort_init();
 	queue_scan_init();
 	recheck_node_init();
 	relation_reuse_init();

@@ -17,6 +17,7 @@ import cleanup_tables
 import clone_family
 import clones
 import column_types
+import cursors
 import delta_transactions
 import documents
 import evolution
@@ -52,6 +53,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
+           "cursors": (cursors.script, 1),
            "files": (saved_files.script, 2),
            "documents": (documents.script, 1),
            "subqueries": (subqueries.script, 1),
@@ -111,6 +113,7 @@ REQUIRED = {
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
+    "cursors": {("compared", "FETCH"): 15},
     "files": {("compared", "CALL"): 24, ("compared", "DELETE"): 24},
     "documents": {
         ("queries", "succeeded"): 195, ("queries", "returned rows"): 140, ("queries", "vectorized"): 40,

@@ -14,6 +14,7 @@
 #include "optimizer/clauses.h"
 #include "parser/parsetree.h"
 
+#include "pg/executor/scan/cursor_sort.h"
 #include "pg/planner/hooks/query_tables.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
@@ -68,7 +69,7 @@ is_top_n_scan(const PlannedStmt *statement)
 	const Plan *limit = statement->planTree;
 	const Scan *scan;
 
-	if (!IsA(limit, Limit) || !IsA(outerPlan(limit), Sort))
+	if (!(IsA(limit, Limit) || is_cursor_sort(limit)) || !IsA(outerPlan(limit), Sort))
 		return false;
 	scan = (const Scan *) outerPlan(outerPlan(limit));
 	return IsA(scan, ForeignScan) && scan->scanrelid > 0 &&
