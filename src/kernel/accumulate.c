@@ -131,7 +131,31 @@ DEFINE_SHORT(accumulate_decimal_sum, add_decimals(old, value, &r))
 /* Starting from the first value instead of zero preserves a sum of -0. */
 DEFINE_SHORT(accumulate_double_sum, is_first ? keep(&r, value) : add_doubles(old, value, false, &r))
 
-DEFINE_SHORT(accumulate_float_sum, is_first ? keep(&r, value) : add_doubles(old, value, true, &r))
+static uint32_t add_floats(const AccumulateRows *arguments, uint32_t first);
+
+DEFINE_SHORT(add_floats, is_first ? keep(&r, value) : add_doubles(old, value, true, &r))
+
+/* Converting the sum of one group to a double and back would take longer than each addition. */
+uint32_t
+accumulate_float_sum(const AccumulateRows *rows, uint32_t first)
+{
+	ShortState *state;
+	float		sum;
+
+	if (!rows->is_one_group || first == rows->count)
+		return add_floats(rows, first);
+	state = (ShortState *) (rows->groups[0] + rows->offset);
+	sum = state->count == 0 ? -0.0f : (float) word_to_double(state->value);
+	for (uint32_t i = first; i < rows->count; i++)
+		sum += (float) word_to_double(rows->values[i]);
+
+	/* An overflow leaves the sum infinite or NaN. */
+	if (!isfinite(sum))
+		return add_floats(rows, first);
+	state->value = word_from_double((double) sum);
+	state->count += rows->count - first;
+	return rows->count;
+}
 
 DEFINE_SHORT(accumulate_integer_min, keep(&r, (is_first | (value < old)) ? value : old))
 

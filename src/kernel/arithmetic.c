@@ -73,6 +73,21 @@ float_value(Word word)
 	return value;
 }
 
+/*
+ * Like set_scaled(), for a float.  A double has over twice its digits, so rounding twice gives
+ * the same sum, product or quotient as rounding once.
+ */
+static inline bool
+set_float(Word *result, double exact, bool zero_is_exact)
+{
+	float		value = (float) exact;
+	int32_t		bits;
+
+	memcpy(&bits, &value, sizeof bits);
+	*result = bits;
+	return isfinite(value) && (value != 0 || zero_is_exact);
+}
+
 static inline bool
 is_short(int64_t value)
 {
@@ -199,6 +214,13 @@ DEFINE_KERNEL(int64_from_decimal, set_rounded(&r, a, 0, ROUND_HALF_AWAY) &&
 DEFINE_KERNEL(int64_negate, a != INT64_MIN && set(&r, -a))
 DEFINE_KERNEL(int64_abs, a != INT64_MIN && set(&r, llabs(a)))
 
+DEFINE_KERNEL(float_add, set_float(&r, word_to_double(a) + word_to_double(b), true))
+DEFINE_KERNEL(float_subtract, set_float(&r, word_to_double(a) - word_to_double(b), true))
+DEFINE_KERNEL(float_multiply, set_float(&r, word_to_double(a) * word_to_double(b),
+										word_to_double(a) == 0 || word_to_double(b) == 0))
+DEFINE_KERNEL(float_divide, word_to_double(b) != 0 &&
+			  set_float(&r, word_to_double(a) / word_to_double(b), word_to_double(a) == 0))
+
 DEFINE_KERNEL(double_add, set_finite(&r, word_to_double(a) + word_to_double(b)))
 DEFINE_KERNEL(double_subtract, set_finite(&r, word_to_double(a) - word_to_double(b)))
 DEFINE_KERNEL(double_multiply, set_scaled(&r, word_to_double(a) * word_to_double(b),
@@ -290,11 +312,13 @@ DEFINE_COMPARISON(greater, >)
 DEFINE_COMPARISON(greater_equal, >=)
 
 /* The columns are in the order of KernelDomain. */
-static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_DECIMAL + 1] = {
-	[KERNEL_ADD] = {int32_add, int64_add, double_add, decimal_add},
-	[KERNEL_SUBTRACT] = {int32_subtract, int64_subtract, double_subtract, decimal_subtract},
-	[KERNEL_MULTIPLY] = {int32_multiply, int64_multiply, double_multiply, decimal_multiply},
-	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL},
+static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_FLOAT + 1] = {
+	[KERNEL_ADD] = {int32_add, int64_add, double_add, decimal_add, float_add},
+	[KERNEL_SUBTRACT] =
+	{int32_subtract, int64_subtract, double_subtract, decimal_subtract, float_subtract},
+	[KERNEL_MULTIPLY] =
+	{int32_multiply, int64_multiply, double_multiply, decimal_multiply, float_multiply},
+	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL, float_divide},
 	[KERNEL_MODULO] = {int32_modulo, int64_modulo, NULL, decimal_modulo},
 	[KERNEL_EQUAL] = {integer_equal, integer_equal, double_equal, decimal_equal},
 	[KERNEL_NOT_EQUAL] =

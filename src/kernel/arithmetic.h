@@ -22,7 +22,8 @@ typedef enum KernelDomain
 	KERNEL_INT32,
 	KERNEL_INT64,
 	KERNEL_DOUBLE,
-	KERNEL_DECIMAL
+	KERNEL_DECIMAL,
+	KERNEL_FLOAT				/* the operands are given as doubles */
 } KernelDomain;
 
 typedef enum KernelOp

@@ -12,6 +12,7 @@ import sys
 import time
 
 import analytics
+import arrays
 import cleanup
 import cleanup_tables
 import clone_family
@@ -56,6 +57,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "cursors": (cursors.script, 1),
            "files": (saved_files.script, 2),
            "documents": (documents.script, 1),
+           "arrays": (arrays.script, 1),
            "subqueries": (subqueries.script, 1),
            "analytics": (analytics.script, 1)}
 DEFAULT_ROUNDS = 4
@@ -122,6 +124,7 @@ REQUIRED = {
         **{("vector nodes", name): 1 for name in ("groups", "join", "unnest")},
         ("vector nodes", "sort"): 0.5, ("vector nodes", "window"): 0.5,
         ("compared", "UPDATE"): 3, ("compared", "DELETE"): 1},
+    "arrays": {("queries", "succeeded"): 40, ("queries", "vectorized"): 30},
     "subqueries": {("queries", "succeeded"): 80, ("queries", "prefetched"): 30},
     "analytics": {
         ("queries", "succeeded"): 650, ("queries", "returned rows"): 400, ("queries", "vectorized"): 350,

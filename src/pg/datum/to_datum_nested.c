@@ -9,6 +9,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/array.h"
@@ -160,6 +161,28 @@ elements_size(const ArrayConverter *array, const Datum *values, const bool *null
 	return size;
 }
 
+/* Are the elements of an array few, passed by value, never NULL and without padding? */
+static bool
+is_dense(const ArrayConverter *array, const bool *nulls, uint32 count)
+{
+	return array->element_by_value && count <= STEP_ELEMENTS &&
+		(array->element_len == sizeof(int64) ||
+		 (array->element_len == sizeof(int32) && array->element_align == TYPALIGN_INT)) &&
+		memchr(nulls, true, count) == NULL;
+}
+
+static void
+store_dense(const ArrayConverter *array, const Datum *values, uint32 count, void *out)
+{
+	if (array->element_len == sizeof(int64))
+	{
+		memcpy(out, values, count * sizeof(int64));
+		return;
+	}
+	for (uint32 i = 0; i < count; i++)
+		((int32 *) out)[i] = DatumGetInt32(values[i]);
+}
+
 /*
  * Builds an array from converted elements.  construct_md_array() would neither
  * observe the memory budget nor check for interrupts.
@@ -170,7 +193,9 @@ make_array(const ArrayConverter *array, const ArrayShape *shape, const Datum *va
 {
 	uint32		count = shape->end - shape->first;
 	bool		has_nulls = false;
-	Size		size = elements_size(array, values, nulls, count, &has_nulls);
+	bool		dense = is_dense(array, nulls, count);
+	Size		size = dense ? (Size) count * array->element_len :
+		elements_size(array, values, nulls, count, &has_nulls);
 	Size		offset = has_nulls ? ARR_OVERHEAD_WITHNULLS(array->dimensions, (Size) count) :
 		ARR_OVERHEAD_NONULLS(array->dimensions);
 	ArrayType  *result;
@@ -189,6 +214,11 @@ make_array(const ArrayConverter *array, const ArrayShape *shape, const Datum *va
 	{
 		ARR_DIMS(result)[i] = shape->lengths[i];
 		ARR_LBOUND(result)[i] = 1;
+	}
+	if (dense)
+	{
+		store_dense(array, values, count, ARR_DATA_PTR(result));
+		return PointerGetDatum(result);
 	}
 	bitmap = ARR_NULLBITMAP(result);
 	for (uint32 i = 0; i < count; i++)
@@ -233,11 +263,11 @@ convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 	element_nulls = lake_alloc_raw(lake_arena_of(context), element_count);
 	for (uint32 i = 0; i < count; i++)
 	{
-		for (uint32 element = shapes[i].first; element < shapes[i].end;
-			 element++)
+		for (uint32 element = shapes[i].first; element < shapes[i].end;)
 		{
 			CHECK_FOR_INTERRUPTS();
-			elements[n++] = element;
+			for (uint32 left = Min(shapes[i].end - element, STEP_ELEMENTS); left > 0; left--)
+				elements[n++] = element++;
 		}
 	}
 	for (Size i = 0; i < element_count;)

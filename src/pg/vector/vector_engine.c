@@ -5,7 +5,9 @@
 
 #include "pg/planner/hooks/vector_hooks.h"
 #include "pg/vector/agg/agg_node.h"
+#include "pg/vector/agg/element_agg.h"
 #include "pg/vector/agg/sets_node.h"
+#include "pg/vector/expr/vector_expr.h"
 #include "pg/vector/node/cte_node.h"
 #include "pg/vector/node/export_node.h"
 #include "pg/vector/node/full_consumption.h"
@@ -53,6 +55,7 @@ register_nodes(void)
 	unnest_node_init();
 	write_node_init();
 	export_node_init();
+	vector_subplan_compiler = element_agg_compile;
 }
 
 static void

@@ -130,6 +130,8 @@ kernel_for_type(Oid type, KernelOp op)
 			return kernel_find(KERNEL_INT32, op);
 		case INT8OID:
 			return kernel_find(KERNEL_INT64, op);
+		case FLOAT4OID:
+			return kernel_find(KERNEL_FLOAT, op);
 		case FLOAT8OID:
 			return kernel_find(KERNEL_DOUBLE, op);
 		case NUMERICOID:

@@ -53,6 +53,8 @@ typedef struct ConstantExpr
 	Word	   *values;			/* VECTOR_ROWS copies, made on first use */
 } ConstantExpr;
 
+VectorExpr *(*vector_subplan_compiler) (ExprScope *scope, SubPlan *subplan);
+
 ExprScope *
 expr_scope_create(ScanState *node, int first_attribute)
 {
@@ -572,6 +574,8 @@ compile_natively(ExprScope *scope, Expr *expr)
 		case T_CoalesceExpr:
 			return branch_coalesce_create(vector_expr_compile_list(scope,
 																   ((CoalesceExpr *) expr)->args));
+		case T_SubPlan:
+			return vector_subplan_compiler(scope, (SubPlan *) expr);
 		default:
 			return NULL;
 	}

@@ -31,6 +31,9 @@ extern bool vector_expr_is_supported(Node *node, bool subplans_are_stable);
  */
 extern VectorExpr *vector_expr_compile(ExprScope *scope, Expr *expr);
 
+/* Compiles a subquery that need not run for each row, or returns NULL.  Set at load time. */
+extern VectorExpr *(*vector_subplan_compiler) (ExprScope *scope, SubPlan *subplan);
+
 /* Compiles each element of a list of expressions. */
 extern List *vector_expr_compile_list(ExprScope *scope, const List *exprs);
 

@@ -257,7 +257,8 @@ add_top_n_path(PlannerInfo *root, RelOptInfo *output, Path *input, bool is_parti
 		(path = vector_sort_path_create(root, output, input, root->sort_pathkeys)) == NULL)
 		return;
 	key = key_expr(linitial(linitial(((CustomPath *) path)->custom_private)), input);
-	if (IsA(key, Var) || (exprType(key) != NUMERICOID && exprType(key) != FLOAT8OID))
+	if (IsA(key, Var) ||
+		(exprType(key) != NUMERICOID && exprType(key) != FLOAT8OID && exprType(key) != FLOAT4OID))
 		return;
 	vector_sort_path_set_bound(path, 0, root->limit_tuples, false);
 	path->rows = Min(root->limit_tuples, input->rows);
