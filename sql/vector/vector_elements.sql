@@ -55,3 +55,7 @@ SELECT check_subquery('SELECT count(DISTINCT t) FROM unnest(tags) t');
 SELECT check_subquery('SELECT array_agg(t) FROM unnest(tags) t');
 SELECT check_subquery('SELECT count(*) FROM unnest(tags) t HAVING count(*) > 1');
 SELECT check_subquery('SELECT sum(i + (SELECT max(k) FROM generate_series(1, id % 3) k)) FROM unnest(ints) i');
+
+-- The lengths of arrays
+SELECT verify('SELECT id, max(array_length(tags, 1)), max(array_length(ints, id % 3)), max(cardinality(tags)),
+                      max(cardinality(ARRAY[ints, ints])), max(array_length(ARRAY[ints, ints], id % 4)) FROM @ GROUP BY id');

@@ -49,7 +49,7 @@ static const KernelSpec *
 find_kernel(Oid function)
 {
 	static const KernelSpec *const tables[] = {
-		text_kernels, regex_kernels, time_kernels, cast_kernels, digest_kernels
+		text_kernels, regex_kernels, time_kernels, cast_kernels, digest_kernels, array_kernels
 	};
 	const char *name;
 

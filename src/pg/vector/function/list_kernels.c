@@ -1,5 +1,5 @@
 /*
- * Kernels for IN and NOT IN with a list of strings or integers.
+ * Kernels for the length of an array, and for IN and NOT IN with a list of strings or integers.
  *
  * Such values are equal only if their bytes are, so the list becomes a hash set.
  */
@@ -23,6 +23,43 @@ typedef struct ValueSet
 	BytesMap	values;			/* the contents of strings, or Words */
 	bool		has_null;
 } ValueSet;
+
+/* Returns an array of at most one dimension, or else NULL.  A short header is unaligned. */
+static const ArrayType *
+simple_array(Word word)
+{
+	const ArrayType *array = word_to_pointer(word);
+
+	return VARATT_IS_4B_U(array) && ARR_NDIM(array) <= 1 ? array : NULL;
+}
+
+static RowResult
+compute_length(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	const ArrayType *array = simple_array(args[0]);
+
+	if (array == NULL)
+		return ROW_DECLINED;
+	if (ARR_NDIM(array) == 0 || args[1] != 1)
+		return ROW_NULL;
+	return kernel_return(ARR_DIMS(array)[0], result);
+}
+
+static RowResult
+compute_cardinality(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	const ArrayType *array = simple_array(args[0]);
+
+	if (array == NULL)
+		return ROW_DECLINED;
+	return kernel_return(ARR_NDIM(array) == 0 ? 0 : ARR_DIMS(array)[0], result);
+}
+
+const KernelSpec array_kernels[] = {
+	{"array_length", compute_length, 0, KERNEL_CHEAP},
+	{"array_cardinality", compute_cardinality, 0, KERNEL_CHEAP},
+	{NULL}
+};
 
 /* Returns the key of an element of an array, in the current memory context. */
 static LakeBytes

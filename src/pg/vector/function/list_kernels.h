@@ -1,5 +1,5 @@
 /*
- * Kernels for IN and NOT IN with a list of strings or integers.
+ * Kernels for the length of an array, and for IN and NOT IN with a list of strings or integers.
  */
 #ifndef LAKE_LIST_KERNELS_H
 #define LAKE_LIST_KERNELS_H
@@ -7,6 +7,9 @@
 #include "nodes/primnodes.h"
 
 #include "pg/vector/function/function_kernel.h"
+
+/* Ends with an empty entry. */
+extern const KernelSpec array_kernels[];
 
 /*
  * Returns the static kernel for "= ANY" or "<> ALL" of an array that is the same in all rows, or
