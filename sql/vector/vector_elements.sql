@@ -59,3 +59,9 @@ SELECT check_subquery('SELECT sum(i + (SELECT max(k) FROM generate_series(1, id 
 -- The lengths of arrays
 SELECT verify('SELECT id, max(array_length(tags, 1)), max(array_length(ints, id % 3)), max(cardinality(tags)),
                       max(cardinality(ARRAY[ints, ints])), max(array_length(ARRAY[ints, ints], id % 4)) FROM @ GROUP BY id');
+
+-- A lookup decodes few of the large values around its row.
+CALL create_twins('_large', $$SELECT g AS id, (SELECT string_agg(md5((g * k)::text), '') FROM generate_series(1, 10) k) || repeat('x', 20000) AS body
+                              FROM generate_series(1, 400) g$$);
+SELECT verify('SELECT md5(body) FROM @_large WHERE id IN (1, 26, 27, 400)'),
+       is_counted('SELECT md5(body) FROM @_large WHERE id = 390', 'Pages Skipped');

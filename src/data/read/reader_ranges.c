@@ -32,6 +32,10 @@
 /* The uncompressed bytes at which a batch of wide rows ends */
 #define BATCH_BYTES (32.0 * 1024 * 1024)
 
+/* The same for one column whose values have at least LARGE_VALUE_BYTES */
+#define COLUMN_BYTES (512.0 * 1024)
+#define LARGE_VALUE_BYTES 512
+
 /* ---- byte ranges ---- */
 
 /*
@@ -304,16 +308,24 @@ next_file_rows(TaskReader *reader)
 
 /*
  * Returns the most rows for a batch.  Its pages are in memory together, and a row group of large
- * values that compress well can hold gigabytes.
+ * values that compress well can hold gigabytes.  Also, one selected row is enough to have a column
+ * decoded for the whole batch, so a batch of large values should not span many pages.
  */
 static uint32_t
 batch_limit(const TaskReader *reader)
 {
-	double		width = reader->parquet == NULL ? 0 : parquet_reader_row_width(reader->parquet);
+	double		rows = BATCH_MAX_ROWS;
+	double		width;
 
-	if (width * BATCH_MAX_ROWS <= BATCH_BYTES)
+	if (reader->parquet == NULL)
 		return BATCH_MAX_ROWS;
-	return (uint32_t) ceil(BATCH_BYTES / width);
+	width = parquet_reader_row_width(reader->parquet);
+	if (width * rows > BATCH_BYTES)
+		rows = BATCH_BYTES / width;
+	width = parquet_reader_leaf_width(reader->parquet);
+	if (width >= LARGE_VALUE_BYTES && width * rows > COLUMN_BYTES)
+		rows = COLUMN_BYTES / width;
+	return (uint32_t) ceil(rows);
 }
 
 static void

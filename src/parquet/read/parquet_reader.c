@@ -51,6 +51,7 @@ struct ParquetReader
 	LakeArena  *prefetch;		/* the row group's read batches, or NULL */
 	uint64_t	group_bytes;	/* size of the columns' current chunks */
 	double		plain_bytes;	/* estimate of the same when decoded */
+	double		widest_bytes;	/* the greatest part of that for one leaf */
 	bool		starts_small;
 	ParquetReaderCounters counters;
 };
@@ -140,7 +141,7 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 
 	parquet_reader_end(reader);
 	reader->group_bytes = 0;
-	reader->plain_bytes = 0;
+	reader->plain_bytes = reader->widest_bytes = 0;
 	reader->starts_small = false;
 
 	lake_context_push(&error_context, "reading Parquet file",
@@ -155,9 +156,13 @@ parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 
 		for (int k = 0; k < column->node->leaf_count; k++)
 		{
+			double		size = decoded_size(group, column->node->first_leaf + k);
+
 			leaf_begin(&column->leaves[k], row_group, &wanted);
 			reader->group_bytes += column->leaves[k].stream.end - column->leaves[k].start;
-			reader->plain_bytes += decoded_size(group, column->node->first_leaf + k);
+			reader->plain_bytes += size;
+			if (size > reader->widest_bytes)
+				reader->widest_bytes = size;
 		}
 		column->position = 0;
 		column->needs_prefetch = reader->prefetch != NULL;
@@ -178,6 +183,14 @@ parquet_reader_row_width(const ParquetReader *reader)
 	uint64_t	rows = group_rows(reader);
 
 	return rows > 0 ? reader->plain_bytes / (double) rows : 0;
+}
+
+double
+parquet_reader_leaf_width(const ParquetReader *reader)
+{
+	uint64_t	rows = group_rows(reader);
+
+	return rows > 0 ? reader->widest_bytes / (double) rows : 0;
 }
 
 /*

@@ -65,6 +65,9 @@ extern void parquet_reader_end(ParquetReader *reader);
  */
 extern double parquet_reader_row_width(const ParquetReader *reader);
 
+/* Likewise, for the widest of their leaves alone. */
+extern double parquet_reader_leaf_width(const ParquetReader *reader);
+
 /*
  * Reads the next count rows of a column.  The vector belongs to the reader and
  * is valid until that column is next read or skipped, or another row group
