@@ -23,6 +23,10 @@
 /* Tables up to this size are kept sparse: a collision costs a mispredicted branch. */
 #define SPARSE_SLOTS	512
 
+/* From this size on, a table misses the cache, so slots are requested some values ahead. */
+#define PREFETCH_SLOTS	32768
+#define PREFETCH_VALUES 16
+
 #define MULTIPLIER	UINT64_C(0x9e3779b97f4a7c15)
 
 void
@@ -236,6 +240,11 @@ name(DictWriter *dict, const type *values, uint32_t count, uint32_t *codes) \
 		uint32_t	tag; \
 		size_t		at; \
 		size_t		steps = 0; \
+		if (sizeof value == 4 && mask >= PREFETCH_SLOTS && count - i > PREFETCH_VALUES) \
+		{ \
+			memcpy(&tag, &values[i + PREFETCH_VALUES], sizeof tag); \
+			__builtin_prefetch(&slots[slot_of(tag, true, mask)]); \
+		} \
 		if (REPEATS) \
 		{ \
 			codes[i] = codes[i - 1]; \

@@ -241,18 +241,15 @@ put_list(const ArrayWriter *writer, ArrayElements *elements, int dimension,
 
 	vector_append_list(out, (uint32) count);
 	child = vector_child(out, 0);
-	for (int i = 0; i < count; i++)
+	if (dimension + 1 < writer->dimensions)
 	{
-		if (dimension + 1 < writer->dimensions)
+		for (int i = 0; i < count; i++)
 			put_list(writer, elements, dimension + 1, child);
-		else
-		{
-			int			element = elements->next++;
-
-			datum_writer_put(writer->element, elements->values[element],
-							 elements->nulls[element], child);
-		}
+		return;
 	}
+	datum_writer_put_column(writer->element, elements->values + elements->next,
+							elements->nulls + elements->next, (uint32) count, child);
+	elements->next += count;
 }
 
 /* Appends an array as a list. */

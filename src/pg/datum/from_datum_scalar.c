@@ -472,6 +472,8 @@ datum_writer_put_column(const DatumWriter *writer, const Datum *values, const bo
 		PUT_ALL(write_long)
 	else if (writer->write == write_int)
 		PUT_ALL(write_int)
+	else if (writer->write == write_float)
+		PUT_ALL(write_float)
 	else
 		PUT_ALL(writer->write)
 }
