@@ -12,11 +12,13 @@ import sys
 import time
 
 import analytics
+import arrays
 import cleanup
 import cleanup_tables
 import clone_family
 import clones
 import column_types
+import cursors
 import delta_transactions
 import documents
 import evolution
@@ -52,8 +54,10 @@ SOURCES = {"transactions": (transactions.script, 20),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
+           "cursors": (cursors.script, 1),
            "files": (saved_files.script, 2),
            "documents": (documents.script, 1),
+           "arrays": (arrays.script, 1),
            "subqueries": (subqueries.script, 1),
            "analytics": (analytics.script, 1)}
 DEFAULT_ROUNDS = 4
@@ -111,6 +115,7 @@ REQUIRED = {
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
+    "cursors": {("compared", "FETCH"): 15},
     "files": {("compared", "CALL"): 24, ("compared", "DELETE"): 24},
     "documents": {
         ("queries", "succeeded"): 195, ("queries", "returned rows"): 140, ("queries", "vectorized"): 40,
@@ -119,6 +124,7 @@ REQUIRED = {
         **{("vector nodes", name): 1 for name in ("groups", "join", "unnest")},
         ("vector nodes", "sort"): 0.5, ("vector nodes", "window"): 0.5,
         ("compared", "UPDATE"): 3, ("compared", "DELETE"): 1},
+    "arrays": {("queries", "succeeded"): 40, ("queries", "vectorized"): 30},
     "subqueries": {("queries", "succeeded"): 80, ("queries", "prefetched"): 30},
     "analytics": {
         ("queries", "succeeded"): 650, ("queries", "returned rows"): 400, ("queries", "vectorized"): 350,
