@@ -95,6 +95,25 @@ INSERT INTO lake (id) VALUES (2000), (8500);
 SELECT rows[2:] = ARRAY(SELECT fetched('8999')) FROM expected;
 ROLLBACK;
 
+\echo == a SET after the first row changes nothing
+SET cursor_sort.least = 3000;
+CREATE FUNCTION least_id() RETURNS int STABLE LANGUAGE plpgsql AS $$BEGIN RETURN current_setting('cursor_sort.least'); END$$;
+CREATE FUNCTION walk_past_set(query text, relation text) RETURNS text[] LANGUAGE plpgsql AS $$
+DECLARE
+  rows text[];
+BEGIN
+  SET LOCAL cursor_sort.least = 3000;
+  EXECUTE 'DECLARE c CURSOR FOR ' || replace(query, '@', relation);
+  rows := ARRAY(SELECT fetched('1'));
+  SET LOCAL cursor_sort.least = 10;
+  rows := rows || ARRAY(SELECT fetched('9000'));
+  EXECUTE 'CLOSE c';
+  RETURN rows;
+END $$;
+SELECT has_node(q), walk_past_set(q, 'lake') = walk_past_set(q, 'heap') FROM unnest(ARRAY[
+  'SELECT id FROM @ WHERE id > least_id() ORDER BY id', 'SELECT id FROM @ WHERE id % 50000 > least_id() ORDER BY id',
+  'SELECT id, least_id() FROM @ ORDER BY id']) q;
+
 \echo == a second bounded pass follows only if the first has skipped most rows
 SELECT properties('DECLARE c CURSOR FOR SELECT id FROM @ ORDER BY ' || key, '{Actual Loops}', 'ANALYZE')
 FROM unnest('{id, k}'::text[]) key;

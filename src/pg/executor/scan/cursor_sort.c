@@ -11,7 +11,7 @@
  * row of the latest bounded pass.  The next pass supplies all others, so no row is lost or
  * repeated, however each pass orders ties.
  *
- * 2. Only keys that are columns are compared, since an expression could change after a SET.
+ * 2. Each pass finds the same rows, even after a SET.  So the scans compute nothing mutable.
  *
  * 3. The prefix is stored, and the last pass is a single Sort.  So a cursor that moves backward, or
  * is rewound for WITH HOLD, finds the rows in the same order.
@@ -22,6 +22,7 @@
 #include "miscadmin.h"
 #include "nodes/extensible.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
 #include "parser/parsetree.h"
 #include "utils/tuplestore.h"
@@ -330,6 +331,8 @@ is_lake_column(const Plan *plan, AttrNumber column)
 	const Expr *expr = get_tle_by_resno(plan->targetlist, column)->expr;
 
 	check_stack_depth();
+	if (contain_mutable_functions((Node *) list_make2(plan->targetlist, plan->qual)))
+		return false;
 	if (IsA(plan, Append))
 	{
 		foreach_ptr(const Plan, member, ((const Append *) plan)->appendplans)
