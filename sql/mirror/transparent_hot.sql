@@ -31,6 +31,7 @@ SELECT c, same(q), opens_lake(q)
 FROM unnest(ARRAY['id = 2 + 3', 'id = 20 + 5', 'id < length(md5(7::text)) - 20', 'tenant >= 0 AND id = 10 / 2', 'id = five()',
     'false AND id = 1 / 0', 'id = 5 + 0 * random()::int', 'id = 5 + nullif(1, 1)']) c,
   format('SELECT id FROM events WHERE %s', c) q;
+SELECT same('SELECT id FROM events, (SELECT 1 x) s WHERE s.x = 2 AND id = 1 / 0');
 SET plan_cache_mode = force_generic_plan;
 PREPARE widened(smallint) AS SELECT id FROM events WHERE id = $1::bigint;
 PREPARE divided(int) AS SELECT id FROM events WHERE $1 <> 0 AND id = 25 / $1;

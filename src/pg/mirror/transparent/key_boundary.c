@@ -80,7 +80,10 @@ strip_relabels(Node *node)
 	return node;
 }
 
-/* Is a function other than built in and immutable?  Unless *arg is true, it must not fail either. */
+/*
+ * Must a function not be called early?  That holds unless it is built in and immutable.  If *arg is
+ * false, it also holds for a function that can fail.
+ */
 static bool
 is_called_late(Oid function, void *arg)
 {
@@ -92,7 +95,7 @@ is_called_late(Oid function, void *arg)
 
 /*
  * Expression walker: is there anything but constants, the statement's parameters, and functions
- * that pass that test?  If *arg is true, a parameter counts too.
+ * that may be called early?  If *arg is true, a parameter counts too.
  */
 static bool
 is_computed_late(Node *node, void *arg)
@@ -112,17 +115,20 @@ is_computed_late(Node *node, void *arg)
 
 /*
  * Does the planner simplify the condition at this index?  It stops at one that becomes false, which
- * the comparison of a column cannot.
+ * the comparison of a column of the table cannot.
  */
 static bool
-is_always_simplified(const List *quals, int index)
+is_always_simplified(const List *quals, int index, const NamedTable *table)
 {
 	for (int i = 0; i < index; i++)
 	{
 		const OpExpr *test = list_nth(quals, i);
+		const Var  *var;
 
-		if (!is_opclause(test) || test->opno >= FirstUnpinnedObjectId ||
-			!IsA(strip_relabels(linitial(test->args)), Var))
+		if (!is_opclause(test) || test->opno >= FirstUnpinnedObjectId)
+			return false;
+		var = (const Var *) strip_relabels(linitial(test->args));
+		if (!IsA(var, Var) || var->varlevelsup != 0 || var->varno != table->rtindex)
 			return false;
 	}
 	return true;
@@ -130,17 +136,17 @@ is_always_simplified(const List *quals, int index)
 
 /*
  * Is this operand of the condition at an index known before the statement runs?  It is evaluated
- * before the statement needs it.  So either it cannot fail, or the planner would evaluate it anyway.
+ * before the statement needs it.  So it must not fail, unless the planner evaluates it anyway.
  */
 static bool
-is_given(Node *value, const List *quals, int index)
+is_given(Node *value, const List *quals, int index, const NamedTable *table)
 {
 	bool		may_fail = false;
 
 	if (!is_computed_late(value, &may_fail))
 		return true;
 	may_fail = true;
-	return is_always_simplified(quals, index) && !is_computed_late(value, &may_fail);
+	return is_always_simplified(quals, index, table) && !is_computed_late(value, &may_fail);
 }
 
 /*
@@ -186,7 +192,8 @@ given_value(const KeyPart *part, const List *quals, int index, NamedTable *table
 	{
 		Node	   *value = list_nth(test->args, 1 - side);
 
-		if (is_given(value, quals, index) && is_part(list_nth(test->args, side), part, table) &&
+		if (is_given(value, quals, index, table) &&
+			is_part(list_nth(test->args, side), part, table) &&
 			cold_key_can_hash(part, test->opno, exprType(value), test->inputcollid))
 			return copyObjectImpl(value);
 	}
@@ -274,7 +281,7 @@ given_bounds(const ColdKey *key, const List *quals, NamedTable *table)
 		{
 			Node	   *value = list_nth(test->args, 1 - side);
 
-			if (is_given(value, quals, foreach_current_index(test)) &&
+			if (is_given(value, quals, foreach_current_index(test), table) &&
 				is_part(list_nth(test->args, side), linitial(key->parts), table))
 				bounds = list_concat(bounds, bound_arguments(key, test->opno, value, side == 1));
 		}
