@@ -98,8 +98,8 @@ look_up_rows(GroupTable *table, const WordColumn *columns, uint32_t count)
 }
 
 /*
- * Divides count > 0 rows into runs that have the same words as keys, and returns their number.  Sets
- * the first row of each run, and the run of each row.
+ * Divides count > 0 rows into runs that have the same words as keys, and returns their number.
+ * Sets the first row of each run, and the run of each row.
  */
 static uint32_t
 find_runs(const WordColumn *keys, int key_count, uint32_t count, uint32_t *restrict firsts,

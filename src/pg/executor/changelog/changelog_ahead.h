@@ -16,7 +16,7 @@ extern ChangeReadAhead *changelog_ahead_create(MemoryContext context);
 /*
  * Call this once for each step, before reading the rows that it removed.  Sets "task" and
  * "changed" in the sources whose rows are known.  Those are valid until the next call, or until
- * matching->context is reset.  quiet can be NULL.
+ * matching->context is reset.  runs can be NULL.
  */
 extern void changelog_ahead_apply(ChangeReadAhead *ahead, const ChangePart *part,
 								  ChangeMatching *matching, StepRuns *runs);
