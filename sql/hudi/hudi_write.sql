@@ -106,6 +106,30 @@ SELECT lake.merge($$MERGE INTO event_time t USING (VALUES (1), (2), (4)) s(id) O
 SELECT id, ts, _hoodie_record_key, _hoodie_partition_path, part,
   _hoodie_commit_time::bigint = (SELECT max(snapshot_id) FROM lake.snapshots('event_time')) FROM event_time ORDER BY id;
 
+-- A log record would replace both rows of a key that a group has twice, however far apart they are.
+\! mkdir -p "$HERE/twice/.hoodie/timeline" && chmod -R a+rwX "$HERE/twice"
+\set properties :here '/twice/.hoodie/hoodie.properties'
+COPY (SELECT 'hoodie.table.' || unnest(ARRAY['name=twice', 'version=8', 'type=MERGE_ON_READ', 'timeline.timezone=UTC',
+  'recordkey.fields=id', 'precombine.field=ts', 'keygenerator.type=NON_PARTITION',
+  'create.schema={"type": "record", "name": "t", "fields": [{"name": "id", "type": "int"}, {"name": "ts", "type": "int"}]}'])) TO :'properties';
+CALL map('twice');
+INSERT INTO twice (id, ts) VALUES (1, 1);
+SELECT file_path AS base FROM lake.files('twice') \gset
+CREATE TABLE twin AS SELECT (10001 + (g - 1) % 25000)::text AS _hoodie_record_key, 10001 + (g - 1) % 25000 AS id, g AS ts
+  FROM generate_series(1, 25001) g;
+\set export :here '/twice.parquet'
+COPY twin TO :'export' (FORMAT parquet);
+\setenv BASE :base
+\! mv "$HERE/twice.parquet" "$BASE"
+INSERT INTO twice (id, ts) VALUES (0, 0);
+CREATE VIEW logs AS SELECT count(*) FROM lake.files('twice') WHERE file_format = 'LOG';
+DELETE FROM twice WHERE id = 34000;
+TABLE logs;
+DELETE FROM twice WHERE id = 10001 AND ts = 1;
+TABLE logs;
+SELECT id, ts FROM (SELECT id, ts FROM twin EXCEPT ALL SELECT id, ts FROM twice) d ORDER BY id;
+DROP TABLE twin;
+
 -- Values that the table cannot hold
 SELECT result('INSERT INTO event_time (id, ts, part) VALUES ' || v) FROM unnest(ARRAY[
   '(2, 1, NULL)', '(NULL, 1, NULL)', '(NULL, 1, NULL) ON CONFLICT DO NOTHING', '(9, NULL, NULL)', $$(9, 1, '')$$]) v;

@@ -126,6 +126,18 @@ hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *s
 	return columns;
 }
 
+const Predicate *
+hudi_keys_filter(LakeArena *arena, const LakeField *field, const KeySet *keys)
+{
+	uint32_t	count = key_set_count(keys);
+	LakeValue  *values = lake_alloc_array(arena, count + 1, sizeof *values);
+
+	for (uint32_t i = 0; i < count; i++)
+		values[i].bytes = key_set_get(keys, i);
+	return predicate_normalize(arena,
+							   predicate_leaf(arena, PREDICATE_IN, field, values, (int) count));
+}
+
 /* ---- ordering values ---- */
 
 static void

@@ -4,7 +4,9 @@
 #ifndef LAKE_HUDI_KEYS_H
 #define LAKE_HUDI_KEYS_H
 
+#include "base/key_set.h"
 #include "base/roaring/bitmap.h"
+#include "compute/predicate.h"
 #include "data/column/column_map.h"
 #include "hudi/hudi_config.h"
 #include "hudi/hudi_schema.h"
@@ -34,7 +36,7 @@ typedef void (*HudiRecordVisitor) (void *arg, const HudiRecord *record);
 typedef struct HudiKeyColumns
 {
 	int			count;
-	LakeField  *fields;
+	LakeField  *fields;			/* the key comes first */
 	const NameMapping *mapping; /* open files with this */
 	bool		has_millis;		/* is an ordering column in milliseconds? */
 } HudiKeyColumns;
@@ -42,6 +44,13 @@ typedef struct HudiKeyColumns
 /* Returns the columns in arena.  Throws UNSUPPORTED for keys or types that we cannot compare. */
 extern const HudiKeyColumns *hudi_key_columns(LakeArena *arena, const HudiConfig *config,
 											  const HudiSchema *schema);
+
+/* Up to this many keys, a search by hudi_keys_filter() is faster than reading all keys. */
+#define HUDI_MAX_FILTER_KEYS 1024
+
+/* Returns a normalized predicate, in arena, that a string field has one of the keys. */
+extern const Predicate *hudi_keys_filter(LakeArena *arena, const LakeField *field,
+										 const KeySet *keys);
 
 /*
  * Visits the wanted rows of a base file or data block, or all if that is NULL.  Throws CORRUPT for

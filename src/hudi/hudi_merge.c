@@ -8,7 +8,7 @@
  * specification, "Snapshot Queries".
  *
  * A base row that the scan has not selected is not returned, obsolete or not.  So a lookup
- * needs the keys of only a few base rows; see find_candidates().
+ * needs the keys of only a few base rows; see find_candidates() and add_rivals().
  *
  * Blocks of partial updates are the exception.  Their records are assembled, and
  * follow all other parts.
@@ -63,6 +63,8 @@ typedef struct Merge
 	HudiResolver *resolver;
 	HudiAssembler *assembler;	/* NULL without partial updates */
 	const LakeBitmap *candidates;	/* the base rows to resolve; NULL for all */
+	const LakeBitmap *contested;	/* positions of log rows, or NULL; see add_rivals() */
+	KeySet	   *contested_keys; /* of those rows */
 	int			current;		/* the part being read */
 	int64_t		position;		/* number of rows in the parts before it */
 } Merge;
@@ -97,7 +99,7 @@ open_part(const Merge *merge, LakeArena *arena, Part *part, const NameMapping *m
 		return hudi_log_open_block(arena, open_log(merge, arena, part), &part->block, mapping,
 			&part->rows);
 	schema = file_schema_open(arena, merge->store, part->location, part->file->size, "data file",
-		mapping, false);
+		mapping, merge->options.cache_footers);
 	if (schema->parquet == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi base file is not a Parquet file");
 	part->rows = parquet_file_rows(schema->parquet);
@@ -286,40 +288,55 @@ open_raw_parts(const ScanTask *task, LakeArena *, const TaskReaderOptions *)
 	return &raw->iterator;
 }
 
-/* Are all positions that the reader has selected in the base file? */
-static bool
-wants_only_base(Merge *merge, LakeArena *scratch)
+/* Returns the positions of a reader's rows in arena, or NULL if they are too many to search for. */
+static const LakeBitmap *
+drain_few(LakeArena *arena, TaskReader *reader)
 {
-	Part	   *base = &merge->parts.items[0];
+	LakeBitmap *positions = bitmap_create(arena);
+	LakeBatch	batch;
 
-	open_part(merge, scratch, base, merge->mapping);
-	return bitmap_count_range(merge->base.wanted, 0, (uint64_t) base->rows) ==
-		bitmap_cardinality(merge->base.wanted);
+	for (size_t count = 0; task_reader_next(reader, &batch);)
+	{
+		count += batch.selected_count;
+		if (count > HUDI_MAX_FILTER_KEYS)
+			return NULL;
+		for (uint32_t i = 0; i < batch.selected_count; i++)
+			bitmap_add(positions, (uint64_t) batch.first_position + batch.selection[i]);
+	}
+	return positions;
 }
 
-/*
- * Returns the base rows that the reader might return, or NULL if all must be resolved.  That is so
- * if a log has a row that it might return, and any base row can supersede that one by its
- * ordering value.
- */
-static const LakeBitmap *
-find_candidates(Merge *merge, LakeArena *scratch)
+/* Chooses the candidates by the positions that the reader has selected. */
+static void
+choose_by_position(Merge *merge, LakeArena *scratch, bool is_ordered)
 {
-	bool		is_ordered = merge->slice->table->config->ordering_fields.count > 0;
+	const LakeBitmap *wanted = merge->base.wanted;
+	Part	   *base = &merge->parts.items[0];
+
+	if (is_ordered)
+	{
+		open_part(merge, scratch, base, merge->mapping);
+		if (bitmap_cardinality(wanted) - bitmap_count_range(wanted, 0, (uint64_t) base->rows) >
+			HUDI_MAX_FILTER_KEYS)
+			return;
+		merge->contested = wanted;
+	}
+	merge->candidates = wanted;
+}
+
+/* Chooses the candidates by the reader's predicate, if it has one. */
+static void
+choose_by_predicate(Merge *merge, LakeArena *scratch, bool is_ordered)
+{
 	TaskReaderOptions filter = merge->options;
 	RawParts   *raw = lake_alloc(scratch, sizeof *raw);
 	ScanTask   *raw_task = lake_alloc(scratch, sizeof *raw_task);
 	TaskReader *reader;
-	LakeBatch	batch;
 
-	if (merge->slice->base == NULL || part_count(merge) == 1)
-		return NULL;
-	if (merge->base.wanted != NULL && (!is_ordered || wants_only_base(merge, scratch)))
-		return merge->base.wanted;
 	if (filter.predicate != NULL && filter.has_row_predicate)
 		filter.predicate = filter.row_predicate;
 	if (filter.predicate == NULL)
-		return NULL;
+		return;
 	filter.has_row_predicate = false;
 	filter.hidden = NULL;
 	filter.top_n.threshold = NULL;
@@ -328,16 +345,75 @@ find_candidates(Merge *merge, LakeArena *scratch)
 	raw->merger.open = open_raw_parts;
 	raw->iterator.next = next_raw_part;
 	raw->merge = merge;
-	raw->wants_logs = true;
 	*raw_task = *merge->task;
 	raw_task->merger = &raw->merger;
 	reader = task_reader_create(scratch, &filter);
-	task_reader_begin(reader, raw_task);
-	if (is_ordered && task_reader_next(reader, &batch))
-		return NULL;
+	if (is_ordered)
+	{
+		raw->wants_logs = true;
+		task_reader_begin(reader, raw_task);
+		merge->contested = drain_few(merge->arena, reader);
+		if (merge->contested == NULL)
+			return;
+	}
 	raw->wants_logs = false;
 	task_reader_begin(reader, raw_task);
-	return task_reader_drain(merge->arena, reader);
+	merge->candidates = task_reader_drain(merge->arena, reader);
+}
+
+/*
+ * Sets the candidates to the base rows that the reader might return.  If the table has ordering
+ * values, the log rows that it might return are contested.  Sets neither if those are many.
+ */
+static void
+find_candidates(Merge *merge)
+{
+	bool		is_ordered = merge->slice->table->config->ordering_fields.count > 0;
+	LakeArena  *scratch;
+
+	if (merge->slice->base == NULL || part_count(merge) == 1)
+		return;
+	scratch = lake_arena_create(merge->arena, "Hudi candidates");
+	if (merge->base.wanted != NULL)
+		choose_by_position(merge, scratch, is_ordered);
+	if (merge->candidates == NULL)
+		choose_by_predicate(merge, scratch, is_ordered);
+	lake_arena_destroy(scratch);
+}
+
+/*
+ * Adds the base rows that have the key of a contested log row to the candidates.  They can
+ * supersede it by their ordering value, although the reader would not return them.
+ */
+static void
+add_rivals(Merge *merge, LakeArena *scratch, const HudiKeyColumns *columns)
+{
+	const LakeField *key = &columns->fields[0];
+	const Part *base = &merge->parts.items[0];
+	const ScanTask task = {
+		.path = base->location, .record_count = -1, .size = base->file->size, .first_row_id = -1,
+		.spec = merge->task->spec, .partition = merge->task->partition,
+		.name_mapping = columns->mapping
+	};
+	TaskReaderOptions options = {
+		.store = merge->store, .schema = &merge->slice->snapshot->schema->schema,
+		.column_count = 1, .columns = &key, .cache_footers = merge->options.cache_footers
+	};
+	TaskReader *reader;
+	LakeBitmap *rows;
+
+	/* Without meta fields, the key can be the text of a number. */
+	if (key->type->kind != LAKE_STRING)
+	{
+		merge->candidates = NULL;
+		return;
+	}
+	options.predicate = hudi_keys_filter(scratch, key, merge->contested_keys);
+	reader = task_reader_create(scratch, &options);
+	task_reader_begin(reader, &task);
+	rows = task_reader_drain(merge->arena, reader);
+	bitmap_union(rows, merge->candidates);
+	merge->candidates = rows;
 }
 
 /* ---- the first pass ---- */
@@ -347,6 +423,9 @@ add_log_record(void *arg, const HudiRecord *record)
 {
 	Merge	   *merge = arg;
 
+	if (merge->contested != NULL && record->row >= 0 &&
+		bitmap_contains(merge->contested, (uint64_t) merge->position + (uint64_t) record->row))
+		(void) key_set_add(merge->contested_keys, record->key);
 	hudi_resolver_add_log(merge->resolver, merge->current, record);
 }
 
@@ -400,8 +479,15 @@ find_obsolete_rows(Merge *merge, size_t memory)
 		merge->obsolete[i] = bitmap_create(merge->arena);
 	merge->resolver = hudi_resolver_create(scratch, memory, merge->obsolete, hudi_assembler_add,
 		merge->assembler);
+	merge->contested_keys = key_set_create(scratch);
+	merge->position = slice->base != NULL ? merge->parts.items[0].rows : 0;
 	for (int i = slice->base != NULL; i < part_count(merge); i++)
+	{
 		read_keys(merge, columns, i, add_log_record, merge);
+		advance_position(merge, merge->parts.items[i].rows);
+	}
+	if (key_set_count(merge->contested_keys) > 0)
+		add_rivals(merge, scratch, columns);
 	if (slice->base != NULL)
 		read_keys(merge, columns, 0, add_base_record, merge);
 	hudi_resolver_finish(merge->resolver);
@@ -455,10 +541,7 @@ resolve(Merge *merge)
 	}
 	else
 	{
-		LakeArena  *scratch = lake_arena_create(merge->arena, "Hudi candidates");
-
-		merge->candidates = find_candidates(merge, scratch);
-		lake_arena_destroy(scratch);
+		find_candidates(merge);
 		find_obsolete_rows(merge, memory);
 	}
 	merge->current = 0;

@@ -128,7 +128,7 @@ UNDECLARED_READS = {
     "pg/executor/scan/scan.c": 1,              # workers claim their splits as they go
     "data/read/task_difference.c": 1,          # declared with the caller's task
     "data/read/excerpt.c": 1,                  # inside a merger
-    "hudi/hudi_merge.c": 2,                    # the slice that a scan has just reached
+    "hudi/hudi_merge.c": 3,                    # the slice that a scan has just reached
     "hudi/hudi_partial.c": 1,
     "hudi/write/hudi_route.c": 2,              # merged slices and staged files
     "pg/pending/pending_files.c": 1,           # the file that a scan has just reached

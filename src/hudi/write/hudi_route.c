@@ -83,19 +83,20 @@ contents(const LakeBuffer *buffer)
 /* ---- reading ---- */
 
 static TaskReader *
-create_reader(const HudiRoutes *routes)
+create_reader(const HudiRoutes *routes, LakeArena *arena, const Predicate *filter)
 {
 	const HudiSchema *schema = routes->layout->schema;
 	int			count = schema->schema.field_count;
-	const LakeField **columns = lake_alloc_array(routes->arena, (size_t) count, sizeof *columns);
+	const LakeField **columns = lake_alloc_array(arena, (size_t) count, sizeof *columns);
 	const TaskReaderOptions options = {
 		.store = routes->store, .schema = &schema->schema, .column_count = count,
-		.columns = columns, .name_mapping = schema->mapping, .merge_memory = routes->memory / 8
+		.columns = columns, .name_mapping = schema->mapping, .merge_memory = routes->memory / 8,
+		.predicate = filter
 	};
 
 	for (int i = 0; i < count; i++)
 		columns[i] = &schema->schema.fields[i];
-	return task_reader_create(routes->arena, &options);
+	return task_reader_create(arena, &options);
 }
 
 static bool
@@ -117,7 +118,7 @@ hudi_routes_find(HudiRoutes *routes, const ChangeSet *changes)
 {
 	BytesMap	slices;
 
-	routes->reader = create_reader(routes);
+	routes->reader = create_reader(routes, routes->arena, NULL);
 	routes->slices = hudi_plan_slices(routes->arena, routes->layout->table, &routes->slice_count);
 	lake_array_init(&routes->targets, routes->arena);
 	bytes_map_init(&slices, routes->arena);
@@ -139,15 +140,17 @@ hudi_routes_find(HudiRoutes *routes, const ChangeSet *changes)
 	return NULL;
 }
 
-bool
-hudi_routes_read(HudiRoutes *routes, LakeArena *arena, const HudiTarget *target, bool wants_deleted)
+/* Like hudi_routes_read(), with any reader. */
+static bool
+begin_target(const HudiRoutes *routes, TaskReader *reader, LakeArena *arena,
+			 const HudiTarget *target, bool wants_deleted)
 {
 	const WrittenFile *vector = target->vector;
 
 	if (vector == NULL && target->is_emptied != wants_deleted)
 		return false;
 	hudi_slice_check(arena, &target->source->slice);
-	task_reader_begin(routes->reader, &target->source->task);
+	task_reader_begin(reader, &target->source->task);
 	if (vector != NULL)
 	{
 		const DeleteFile blob = {
@@ -160,11 +163,17 @@ hudi_routes_read(HudiRoutes *routes, LakeArena *arena, const HudiTarget *target,
 		const LakeBitmap *positions = deletes_read_vector(arena, file, &blob);
 
 		if (wants_deleted)
-			task_reader_select(routes->reader, positions);
+			task_reader_select(reader, positions);
 		else
-			task_reader_delete(routes->reader, positions);
+			task_reader_delete(reader, positions);
 	}
 	return true;
+}
+
+bool
+hudi_routes_read(HudiRoutes *routes, LakeArena *arena, const HudiTarget *target, bool wants_deleted)
+{
+	return begin_target(routes, routes->reader, arena, target, wants_deleted);
 }
 
 static void
@@ -340,15 +349,25 @@ add_staged_file(Router *router, const WrittenFile *file)
 	}
 }
 
-/* Does a row that remains in the target have one of these keys? */
+/*
+ * Does a row that remains in the target have one of these keys?  A filter lets the reader skip
+ * pages, but would miss a NULL, which counts as an empty key.
+ */
 static bool
 keeps_key(Router *router, LakeArena *arena, const HudiTarget *target, const KeySet *keys)
 {
+	const Predicate *filter = NULL;
+	TaskReader *reader;
 	LakeBatch	batch;
 
-	(void) hudi_routes_read(router->routes, arena, target, false);
-	while (next_keys(router, &batch))
+	if (key_set_count(keys) <= HUDI_MAX_FILTER_KEYS &&
+		key_set_find(keys, text_as_bytes("")) == KEY_SET_NONE)
+		filter = hudi_keys_filter(arena, &router->fields[HUDI_META_KEY], keys);
+	reader = create_reader(router->routes, arena, filter);
+	(void) begin_target(router->routes, reader, arena, target, false);
+	while (task_reader_next(reader, &batch))
 	{
+		router->columns[HUDI_META_KEY] = task_reader_column(reader, HUDI_META_KEY);
 		for (uint32_t i = 0; i < batch.selected_count; i++)
 		{
 			LakeBytes	key = meta_field(router, HUDI_META_KEY, batch.selection[i]);
