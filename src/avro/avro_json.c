@@ -27,7 +27,10 @@ write_string(LakeBuffer *out, LakeBytes text)
 		if (text.data[i] >= ' ' && text.data[i] != '"' && text.data[i] != '\\')
 			continue;
 		buffer_append(out, text.data + start, i - start);
-		buffer_printf(out, "\\u%04x", text.data[i]);
+		if (text.data[i] < ' ')
+			buffer_printf(out, "\\u%04x", text.data[i]);
+		else
+			buffer_append(out, (uint8_t[]) {'\\', text.data[i]}, 2);
 		start = i + 1;
 	}
 	buffer_append(out, text.data + start, text.len - start);
@@ -130,9 +133,9 @@ avro_record_to_json(LakeArena *arena, const AvroNode *schema, LakeBytes record, 
 
 LakeBytes
 avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names, const char *what,
-				  size_t limit)
+				  size_t limit, LakeCache *cache)
 {
-	AvroReader *reader = avro_reader_open(arena, file, what, NULL);
+	AvroReader *reader = avro_reader_open(arena, file, what, cache);
 	LakeBytes	block;
 	uint64_t	count = 0;
 

@@ -23,10 +23,9 @@ extern LakeBytes avro_record_to_json(LakeArena *arena, const AvroNode *schema, L
 
 /*
  * Likewise for the named fields of the first record of a container file.  Returns an
- * empty text if it has none.  Also throws the errors of avro_reader_open().
+ * empty text if it has none.  See avro_reader_open() for cache and for further errors.
  */
 extern LakeBytes avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names,
-								   const char *what,
-								   size_t limit);
+								   const char *what, size_t limit, LakeCache *cache);
 
 #endif							/* LAKE_AVRO_JSON_H */

@@ -221,8 +221,8 @@ copy_tree(LakeArena *arena, const AvroNode *node, AvroNode *parent)
 }
 
 /* Small files of one writer share their schema, which takes longer to parse than their rows. */
-static AvroNode *
-parse_schema(LakeArena *arena, LakeCache *cache, LakeBytes text)
+AvroNode *
+avro_reader_parse_schema(LakeArena *arena, LakeCache *cache, LakeBytes text)
 {
 	static const char kind[] = "Avro schema";
 	const char *key;
@@ -265,7 +265,7 @@ avro_reader_open(LakeArena *arena, InputFile *file, const char *what, LakeCache 
 		reader->codec = codec_from_avro_name(value);
 	if (!avro_reader_header(reader, "avro.schema", &value))
 		throw_corrupt(reader, "has no schema");
-	reader->top = parse_schema(arena, cache, value);
+	reader->top = avro_reader_parse_schema(arena, cache, value);
 	lake_context_pop(&error_context);
 	return reader;
 }

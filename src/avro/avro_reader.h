@@ -23,6 +23,10 @@ typedef struct AvroReader AvroReader;
 extern AvroReader *avro_reader_open(LakeArena *arena, InputFile *file,
 									const char *what, LakeCache *cache);
 
+/* Like avro_schema_parse(), but keeps the result in cache, unless that is NULL. */
+extern struct AvroNode *avro_reader_parse_schema(LakeArena *arena, LakeCache *cache,
+												 LakeBytes text);
+
 /* An entry of a name mapping. A NULL name terminates an array of entries. */
 typedef struct AvroFieldName
 {

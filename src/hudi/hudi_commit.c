@@ -35,10 +35,16 @@ static const char *const clean_fields[] = {"partitionMetadata", "deletePathPatte
 static const char *
 decode_string(LakeArena *arena, LakeBytes text)
 {
-	if (memchr(text.data, '\\', text.len) != NULL)
-		text = json_string(json_parse(arena, (LakeBytes) {text.data - 1, text.len + 2}, what),
-						   what);
-	return lake_strndup(arena, (const char *) text.data, text.len);
+	LakeArena  *scratch;
+	const char *result;
+
+	if (memchr(text.data, '\\', text.len) == NULL)
+		return lake_strndup(arena, (const char *) text.data, text.len);
+	scratch = lake_arena_create(arena, "Hudi string");
+	text = json_string(json_parse(scratch, (LakeBytes) {text.data - 1, text.len + 2}, what), what);
+	result = lake_strndup(arena, (const char *) text.data, text.len);
+	lake_arena_destroy(scratch);
+	return result;
 }
 
 /* Returns NULL for null. */
@@ -215,7 +221,7 @@ parse_commit(LakeArena *arena, LakeBytes text)
 }
 
 const HudiCommit *
-hudi_commit_read(LakeArena *arena, InputFile *file)
+hudi_commit_read(LakeArena *arena, LakeArena *scratch, InputFile *file, LakeCache *cache)
 {
 	const HudiCommit *commit;
 	LakeErrorContext context;
@@ -224,9 +230,10 @@ hudi_commit_read(LakeArena *arena, InputFile *file)
 	if (file->size == 0)
 		return NULL;
 	lake_context_push(&context, "reading Hudi commit", file->location);
-	text = lake_file_read_all(file, arena, HUDI_MAX_COMMIT_BYTES);
+	text = lake_file_read_all(file, scratch, HUDI_MAX_COMMIT_BYTES);
 	if (text.data[0] == 'O')
-		text = avro_file_to_json(arena, file, active_fields, what, HUDI_MAX_COMMIT_BYTES);
+		text = avro_file_to_json(scratch, file_slice_of_bytes(scratch, text, file->location),
+								 active_fields, what, HUDI_MAX_COMMIT_BYTES, cache);
 	commit = parse_commit(arena, text);
 	lake_context_pop(&context);
 	return commit;
@@ -278,7 +285,8 @@ hudi_clean_read(LakeArena *arena, InputFile *file, LakeBuffer *paths)
 	if (file->size > 0)
 		lake_file_read(file, 0, 1, &first);
 	if (first == 'O')
-		text = avro_file_to_json(arena, file, clean_fields, "Hudi clean", HUDI_MAX_COMMIT_BYTES);
+		text = avro_file_to_json(arena, file, clean_fields, "Hudi clean", HUDI_MAX_COMMIT_BYTES,
+								 NULL);
 	if (text.len > 0)
 		parse_clean(text, paths);
 	lake_context_pop(&context);
@@ -293,7 +301,7 @@ hudi_commit_read_archived(LakeArena *arena, LakeBytes metadata)
 	if (metadata.len > 0 && metadata.data[0] == 'O')
 		metadata = avro_file_to_json(arena, file_slice_of_bytes(arena, metadata, "metadata"),
 									 archived_fields, what,
-									 HUDI_MAX_COMMIT_BYTES);
+									 HUDI_MAX_COMMIT_BYTES, NULL);
 	return metadata.len > 0 && metadata.data[0] == '{' ? parse_commit(arena, metadata) : NULL;
 }
 

@@ -5,6 +5,7 @@
 #define LAKE_HUDI_COMMIT_H
 
 #include "base/bytes.h"
+#include "base/cache.h"
 #include "io/store.h"
 
 #define HUDI_MAX_COMMIT_BYTES ((size_t) 512 << 20)
@@ -46,9 +47,10 @@ typedef struct HudiCommit
 
 /*
  * Reads a commit in JSON or Avro into arena.  Returns NULL for an empty file,
- * which is valid.  Throws CORRUPT or LIMIT.
+ * which is valid.  cache, which may be NULL, keeps Avro schemas.  Throws CORRUPT or LIMIT.
  */
-extern const HudiCommit *hudi_commit_read(LakeArena *arena, InputFile *file);
+extern const HudiCommit *hudi_commit_read(LakeArena *arena, LakeArena *scratch, InputFile *file,
+										  LakeCache *cache);
 
 /*
  * Reads a completed clean, and appends the paths that it deleted, relative to the table,

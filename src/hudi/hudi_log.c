@@ -255,8 +255,7 @@ hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block,
 
 FileSchema *
 hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block,
-					const NameMapping *mapping,
-					int64_t *rows)
+					const NameMapping *mapping, LakeCache *cache, int64_t *rows)
 {
 	FileSchema *schema = lake_alloc(arena, sizeof *schema);
 	int64_t		count;
@@ -270,8 +269,9 @@ hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block,
 		if (block->schema.data == NULL)
 			lake_throw(LAKE_ERROR_CORRUPT, "Hudi log block has no schema");
 		count = (int64_t) records->records_left;
-		schema->avro = avro_rows_create(arena, avro_schema_parse(arena, block->schema), next_record,
-										records);
+		schema->avro = avro_rows_create(arena,
+										avro_reader_parse_schema(arena, cache, block->schema),
+										next_record, records);
 	}
 	else
 	{

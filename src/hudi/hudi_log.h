@@ -4,6 +4,7 @@
 #ifndef LAKE_HUDI_LOG_H
 #define LAKE_HUDI_LOG_H
 
+#include "base/cache.h"
 #include "data/column/column_map.h"
 
 /* The limit on a block's header, an Avro record and a block of deletes */
@@ -45,10 +46,11 @@ extern bool hudi_log_next(LakeArena *arena, InputFile *file, uint64_t *position,
 
 /*
  * Opens an Avro or Parquet block like a data file; see file_schema_open().  file is
- * borrowed.  Sets *rows, unless it is NULL, to the number of records.
+ * borrowed, and cache, which may be NULL, keeps Avro schemas.  Sets *rows, unless it is NULL,
+ * to the number of records.
  */
 extern FileSchema *hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block,
-									   const NameMapping *mapping, int64_t *rows);
+									   const NameMapping *mapping, LakeCache *cache, int64_t *rows);
 
 /* Receives an encoded Avro record, which is valid only during the call. */
 typedef void (*HudiAvroVisitor) (void *arg, LakeBytes record);

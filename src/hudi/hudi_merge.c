@@ -97,7 +97,7 @@ open_part(const Merge *merge, LakeArena *arena, Part *part, const NameMapping *m
 
 	if (part->file->is_log)
 		return hudi_log_open_block(arena, open_log(merge, arena, part), &part->block, mapping,
-			&part->rows);
+			merge->store->cache, &part->rows);
 	schema = file_schema_open(arena, merge->store, part->location, part->file->size, "data file",
 		mapping, merge->options.cache_footers);
 	if (schema->parquet == NULL)

@@ -31,6 +31,7 @@
 #define MAX_PROPERTIES_BYTES ((size_t) 16 << 20)
 
 static const LakeType string_type = {.kind = LAKE_STRING};
+static const char commit_kind[] = "Hudi commit";
 
 /* ---- locating ---- */
 
@@ -198,26 +199,52 @@ describe_snapshot(Loader *loader, HudiSnapshot *snapshot, const HudiCommit *comm
 		snapshot->schema = hudi_schemas_add(&loader->schemas, commit->schema);
 }
 
+/* A file of the timeline, and what it contains */
+typedef struct CommitFile
+{
+	const char *location;
+	uint64_t	version;		/* in the cache */
+	const HudiCommit *commit;	/* NULL until it is read, or if the file is
+								 * empty */
+} CommitFile;
+
+/* Reads a commit into the cache, pinned for holder.  Returns false if the file is gone. */
+static bool
+read_commit(ObjectStore *store, LakeArena *holder, CommitFile *file)
+{
+	InputFile  *input = lake_file_find(store, holder, file->location);
+	LakeArena  *entry;
+
+	if (input == NULL)
+		return false;
+	entry = lake_arena_create(holder, "lake Hudi commit");
+	file->commit = hudi_commit_read(entry, holder, input, store->cache);
+	if (file->commit != NULL && store->cache != NULL)
+		cache_add(store->cache, holder, commit_kind, file->location, file->version, entry,
+				  (void *) file->commit);
+	return true;
+}
+
 /* Returns false if the file is gone.  pinned is NULL for a newer commit. */
 static bool
-load_commit(Loader *loader, const char *location, const HudiAction *pinned)
+load_commit(Loader *loader, CommitFile file, const HudiAction *pinned)
 {
 	HudiTable  *table = loader->table;
 	LakeArena  *arena = lake_arena_create(loader->scratch, "Hudi commit");
-	InputFile  *file = lake_file_find(loader->store, arena, location);
-	const HudiCommit *commit = file == NULL ? NULL : hudi_commit_read(arena, file);
+	bool		exists = file.commit != NULL || read_commit(loader->store, arena, &file);
+	const HudiCommit *commit = file.commit;
 
 	/* Without its list of file groups, their rows would be read twice. */
-	if (file != NULL && commit == NULL && pinned != NULL &&
+	if (exists && commit == NULL && pinned != NULL &&
 		strcmp(pinned->kind, "replacecommit") == 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "Hudi replace commit \"%s\" is empty", location);
+		lake_throw(LAKE_ERROR_CORRUPT, "Hudi replace commit \"%s\" is empty", file.location);
 	if (commit != NULL)
 		hudi_files_add_commit(&table->files, commit,
 							  pinned == NULL ? table->timeline->commit_count : pinned->order);
 	if (commit != NULL && pinned != NULL)
 		describe_snapshot(loader, &table->snapshots[pinned->order], commit);
 	lake_arena_destroy(arena);
-	return file != NULL;
+	return exists;
 }
 
 [[noreturn]] static void
@@ -229,15 +256,29 @@ throw_gone(const HudiTable *table, const HudiAction *commit)
 					(long long) commit->instant, table->base.location);
 }
 
-static const char **
-commit_locations(LakeArena *arena, const HudiTable *table, const HudiTimeline *timeline)
+/*
+ * Describes the commits of a fresh listing, and finds those that earlier versions have left in the
+ * cache.  A name can be used again, after a restore or in other storage, so an entry counts only if
+ * the listing shows the same object.
+ */
+static CommitFile *
+find_commit_files(const Loader *loader, const HudiTimeline *listed)
 {
-	const char **locations = lake_alloc_array(arena, (size_t) timeline->commit_count,
-											  sizeof *locations);
+	LakeArena  *arena = loader->scratch;
+	LakeCache  *cache = loader->store->cache;
+	CommitFile *files = lake_alloc_array(arena, (size_t) listed->commit_count, sizeof *files);
+	uint64_t	storage = lake_store_identify(loader->store, arena, loader->table->base.location);
 
-	for (int i = 0; i < timeline->commit_count; i++)
-		locations[i] = action_location(arena, table, timeline->commits[i]);
-	return locations;
+	for (int i = 0; i < listed->commit_count; i++)
+	{
+		CommitFile *file = &files[i];
+
+		file->location = action_location(arena, loader->table, listed->commits[i]);
+		file->version = storage ^ listed->commits[i]->file_version;
+		if (cache != NULL)
+			file->commit = cache_find(cache, arena, commit_kind, file->location, file->version);
+	}
+	return files;
 }
 
 /* Reads the commits that are active now.  The pinned ones before them are skipped. */
@@ -248,19 +289,23 @@ load_commits(Loader *loader)
 	const HudiTimeline *pinned = table->timeline;
 	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location,
 											table->config, NULL);
-	const char **locations = commit_locations(loader->scratch, table, now);
+	const CommitFile *files = find_commit_files(loader, now);
 	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count,
 											 sizeof *is_loaded);
 	FileWindow *window = file_window_create(loader->scratch, loader->store, table->base.location);
 
 	for (int i = 0; i < now->commit_count; i++)
-		file_window_add(window, locations[i], LAKE_SIZE_UNKNOWN);
+	{
+		if (files[i].commit == NULL)
+			file_window_add(window, files[i].location, LAKE_SIZE_UNKNOWN);
+	}
 	for (int i = 0; i < now->commit_count; i++)
 	{
 		const HudiAction *commit = hudi_timeline_find(pinned, now->commits[i]->instant);
 
-		file_window_advance(window, locations[i]);
-		if (!load_commit(loader, locations[i], commit) || commit == NULL)
+		if (files[i].commit == NULL)
+			file_window_advance(window, files[i].location);
+		if (!load_commit(loader, files[i], commit) || commit == NULL)
 			continue;
 		is_loaded[commit->order] = true;
 		table->snapshots[commit->order].base.timestamp_ms = hudi_commit_time(table->config, now, i);

@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "base/hash.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "hudi/hudi_timeline.h"
@@ -64,6 +65,14 @@ is_commit(const HudiAction *action)
 									strcmp(action->kind, "replacecommit") == 0);
 }
 
+static uint64_t
+hash_entry(const LakeListEntry *entry)
+{
+	uint64_t	hash = hash_xxh64(&entry->size, sizeof entry->size, (uint64_t) entry->modified_ms);
+
+	return entry->etag == NULL ? hash : hash_xxh64(entry->etag, strlen(entry->etag), hash);
+}
+
 /* Returns false if the entry is not a file of the timeline. */
 static bool
 parse_action(LakeArena *arena, const LakeListEntry *entry, HudiAction *action)
@@ -83,6 +92,7 @@ parse_action(LakeArena *arena, const LakeListEntry *entry, HudiAction *action)
 		return false;
 	action->file_name = lake_strdup(arena, name);
 	action->file_size = (int64_t) entry->size;
+	action->file_version = hash_entry(entry);
 	action->kind = is_pending ? NULL : action->file_name + dot + 1;
 	action->instant = hudi_instant_parse(name, len);
 	action->completed = completion_len == 0 ? action->instant :

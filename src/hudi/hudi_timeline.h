@@ -16,6 +16,7 @@ typedef struct HudiAction
 {
 	const char *file_name;
 	int64_t		file_size;
+	uint64_t	file_version;	/* a hash of its size, time and ETag */
 	const char *kind;			/* such as "deltacommit"; NULL if pending */
 	int64_t		instant;
 	int64_t		completed;		/* the instant, if the name has no other time */

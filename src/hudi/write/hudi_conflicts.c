@@ -220,7 +220,7 @@ hudi_plan_read(LakeArena *arena, InputFile *file)
 	lake_context_push(&context, "reading Hudi plan", file->location);
 	if (file->size > 0)
 		scan_plan(&groups, &plan,
-				  avro_file_to_json(arena, file, fields, "Hudi plan", HUDI_MAX_COMMIT_BYTES));
+				  avro_file_to_json(arena, file, fields, "Hudi plan", HUDI_MAX_COMMIT_BYTES, NULL));
 	lake_context_pop(&context);
 	plan.groups = (const HudiReplacement *) (void *) groups.data;
 	plan.group_count = groups.len / sizeof(HudiReplacement);
