@@ -109,6 +109,9 @@ class Generator:
             properties["commit.manifest.min-count-to-merge"] = "2"
         if self.chance(0.2):
             properties["write.metadata.metrics.default"] = self.pick("none", "truncate(1)")
+        # With many plain pages, copy-on-write copies those that keep their rows.
+        if properties["write.update.mode"] == properties["write.delete.mode"] == "copy-on-write":
+            properties |= {"write.parquet.page-row-limit": "2", "write.parquet.dict-size-bytes": "0"}
         return f"'{json.dumps(properties)}'"
 
     def options(self):

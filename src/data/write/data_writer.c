@@ -15,7 +15,9 @@
 #include "data/write/data_writer.h"
 #include "data/write/parquet_fields.h"
 #include "data/write/partition_values.h"
+#include "io/file.h"
 #include "parquet/format/parquet.h"
+#include "parquet/read/footer.h"
 #include "runtime/array.h"
 #include "types/batch.h"
 #include "types/type.h"
@@ -563,6 +565,65 @@ data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer, uint64_t first,
 	}
 	row_buffer_truncate(writer->gathered, 0);
 	lake_arena_destroy(arena);
+}
+
+/* ---- copying a file ---- */
+
+/* A file of fewer pages gains little, and is better merged into a larger row group. */
+#define MIN_COPIED_PAGES 4
+
+/* Are the deleted rows few enough to leave a good part of a file's pages unchanged? */
+static bool
+keeps_pages(const WriteOptions *write, const ScanTask *task, const LakeBitmap *deleted)
+{
+	int64_t		by_bytes = task->size / (int64_t) write->page_bytes;
+	int64_t		by_rows = task->record_count / (write->page_rows > 0 ? write->page_rows : 1);
+	int64_t		pages = by_bytes > by_rows ? by_bytes : by_rows;
+
+	return pages >= MIN_COPIED_PAGES && bitmap_cardinality(deleted) <= (uint64_t) pages;
+}
+
+/*
+ * Rows that are sorted or repartitioned, or that inherit their lineage, do not stay as they are.
+ * A remote file is better left to the task reader, which overlaps its requests.
+ */
+static bool
+may_copy(const DataWriter *writer, const ScanTask *task, const LakeBitmap *deleted)
+{
+	return task->delete_count == 0 && task->merger == NULL &&
+		keeps_pages(writer->options.write, task, deleted) &&
+		writer->sorter == NULL && !writer->options.row_ids &&
+		partition_specs_equal(task->spec, writer->options.write->spec) &&
+		!lake_store_is_remote(writer->options.store, writer->scratch, task->path);
+}
+
+int64_t
+data_writer_copy(DataWriter *writer, const ScanTask *task, const LakeBitmap *deleted)
+{
+	const LakeValue *values = writer->rows == NULL ? writer->no_values : task->partition;
+	LakeArena  *arena;
+	const ParquetFile *file;
+	LakeErrorContext context;
+	int64_t		rows = -1;
+
+	if (deleted == NULL || !may_copy(writer, task, deleted))
+		return -1;
+	arena = lake_arena_create(writer->arena, "lake copied file");
+	lake_context_push(&context, "reading data file", task->path);
+	file = parquet_file_open_unless_avro(arena,
+										 lake_file_open_sized(writer->options.store, arena,
+															  task->path, task->size, FILE_DATA,
+															  "data file"));
+	if (file != NULL && open_files_can_copy(&writer->files, file))
+	{
+		rows = parquet_file_rows(file);
+		rows -= (int64_t) bitmap_count_range(deleted, 0, (uint64_t) rows);
+		open_files_copy(&writer->files, find_partition(writer, writer->options.write->spec, values),
+						file, deleted);
+	}
+	lake_context_pop(&context);
+	lake_arena_destroy(arena);
+	return rows;
 }
 
 /* ---- finishing ---- */

@@ -12,6 +12,7 @@
 #include "compute/transform.h"
 #include "data/write/open_files.h"
 #include "table/changes.h"
+#include "table/task.h"
 #include "types/row_buffer.h"
 #include "types/value.h"
 #include "types/vector.h"
@@ -64,6 +65,14 @@ extern void data_writer_write_to(DataWriter *writer, const LakePartitionSpec *sp
 extern void data_writer_write_buffer(DataWriter *writer, RowBuffer *buffer,
 									 uint64_t first, uint64_t end,
 									 const LakeBitmap *without);
+
+/*
+ * Writes the rows of a task's file whose positions are not in deleted, by copying the pages that
+ * keep all rows.  Returns their number, or -1 without writing any if that is impossible or not
+ * worthwhile.  Also throws the errors of reading the file.
+ */
+extern int64_t data_writer_copy(DataWriter *writer, const ScanTask *task,
+								const LakeBitmap *deleted);
 
 /* Returns the memory used by the open files, in bytes. */
 extern size_t data_writer_held_bytes(const DataWriter *writer);

@@ -12,6 +12,8 @@
 #include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "io/uncommitted_files.h"
+#include "parquet/read/footer.h"
+#include "parquet/write/page_copier.h"
 #include "parquet/write/writer_state.h"
 #include "runtime/array.h"
 
@@ -240,16 +242,10 @@ enforce_limit(OpenFiles *set)
 	}
 }
 
-void
-open_files_write(OpenFiles *set, WriterPartition *partition,
-				 const LakeVector *const *columns,
-				 const uint32_t *selection, uint32_t count)
+/* After a partition's file has received rows, applies the target size and the memory limit. */
+static void
+end_write(OpenFiles *set, WriterPartition *partition)
 {
-	if (count == 0)
-		return;
-	if (partition->writer == NULL)
-		begin_file(set, partition);
-	row_file_write(partition->writer, columns, selection, count);
 	if (row_file_size(partition->writer) >=
 		set->options.write->target_file_bytes)
 	{
@@ -263,6 +259,68 @@ open_files_write(OpenFiles *set, WriterPartition *partition,
 	}
 	count_held(set, partition);
 	enforce_limit(set);
+}
+
+void
+open_files_write(OpenFiles *set, WriterPartition *partition,
+				 const LakeVector *const *columns,
+				 const uint32_t *selection, uint32_t count)
+{
+	if (count == 0)
+		return;
+	if (partition->writer == NULL)
+		begin_file(set, partition);
+	row_file_write(partition->writer, columns, selection, count);
+	end_write(set, partition);
+}
+
+/* Returns the bytes that a row group has in the file. */
+static uint64_t
+group_bytes(const ParquetFile *file, int row_group)
+{
+	int64_t		end = row_group + 1 < parquet_file_row_groups(file) ?
+		parquet_row_group_offset(file, row_group + 1) : (int64_t) file->data_end;
+
+	return (uint64_t) (end - parquet_row_group_offset(file, row_group));
+}
+
+/* A row group is copied as a whole, so it must not be much larger than a new one could be. */
+bool
+open_files_can_copy(const OpenFiles *set, const ParquetFile *file)
+{
+	const WriteOptions *write = set->options.write;
+
+	if (row_file_shreds(set->root, write->shreds_variants) ||
+		!page_copier_accepts(file, (const ParquetField *const *) set->root->children,
+							 set->root->child_count))
+		return false;
+	for (int i = 0; i < parquet_file_row_groups(file); i++)
+	{
+		uint64_t	bytes = group_bytes(file, i);
+
+		if (bytes > set->options.memory_limit || bytes / 2 > write->row_group_bytes ||
+			bytes / 2 > write->target_file_bytes)
+			return false;
+	}
+	return true;
+}
+
+void
+open_files_copy(OpenFiles *set, WriterPartition *partition, const ParquetFile *file,
+				const LakeBitmap *deleted)
+{
+	for (int i = 0; i < parquet_file_row_groups(file); i++)
+	{
+		uint64_t	first = (uint64_t) parquet_row_group_first_row(file, i);
+		uint64_t	rows = (uint64_t) parquet_row_group_rows(file, i);
+
+		if (bitmap_count_range(deleted, first, first + rows) == rows)
+			continue;
+		if (partition->writer == NULL)
+			begin_file(set, partition);
+		row_file_copy(partition->writer, file, i, deleted);
+		end_write(set, partition);
+	}
 }
 
 WriterPartition *

@@ -101,6 +101,13 @@ extern void open_files_write(OpenFiles *set, WriterPartition *partition,
 							 const LakeVector *const *columns,
 							 const uint32_t *selection, uint32_t count);
 
+/* Can open_files_copy() take the rows of this file? */
+extern bool open_files_can_copy(const OpenFiles *set, const ParquetFile *file);
+
+/* Like open_files_write(), for the rows of a file whose positions are not in deleted. */
+extern void open_files_copy(OpenFiles *set, WriterPartition *partition, const ParquetFile *file,
+							const LakeBitmap *deleted);
+
 /* Closes the partition's open file, if it has one. */
 extern void open_files_close(OpenFiles *set, WriterPartition *partition);
 

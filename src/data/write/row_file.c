@@ -7,6 +7,7 @@
  */
 #include "data/write/row_file.h"
 #include "data/write/variant_shred.h"
+#include "runtime/assertion.h"
 #include "types/row_buffer.h"
 
 #define SLICE_ROWS		1024
@@ -54,10 +55,10 @@ vector_type(LakeArena *arena, const ParquetField *field)
 	return type;
 }
 
-static bool
-has_variant(const ParquetField *root)
+bool
+row_file_shreds(const ParquetField *root, bool shreds_variants)
 {
-	for (int i = 0; i < root->child_count; i++)
+	for (int i = 0; shreds_variants && i < root->child_count; i++)
 	{
 		if (root->children[i]->logical == PARQUET_LOGICAL_VARIANT)
 			return true;
@@ -72,7 +73,7 @@ row_file_create(LakeArena *arena, OutputFile *output, const ParquetField *root,
 	RowFile    *file = lake_alloc(arena, sizeof *file);
 	LakeSchema *schema;
 
-	if (!shreds_variants || !has_variant(root))
+	if (!row_file_shreds(root, shreds_variants))
 	{
 		file->writer = parquet_writer_create(arena, output,
 											 (const ParquetField *const *) root->children,
@@ -184,6 +185,13 @@ row_file_write(RowFile *file, const LakeVector *const *columns, const uint32_t *
 			row_buffer_size(file->slice) >= SLICE_BYTES)
 			write_slice(file);
 	}
+}
+
+void
+row_file_copy(RowFile *file, const ParquetFile *source, int row_group, const LakeBitmap *deleted)
+{
+	lake_assert(file->slice == NULL);
+	parquet_writer_copy(file->writer, source, row_group, deleted);
 }
 
 uint64_t

@@ -19,9 +19,16 @@ typedef struct RowFile RowFile;
 extern RowFile *row_file_create(LakeArena *arena, OutputFile *output, const ParquetField *root,
 								const ParquetWriterOptions *options, bool shreds_variants);
 
+/* Might a writer with these arguments shred a variant? */
+extern bool row_file_shreds(const ParquetField *root, bool shreds_variants);
+
 /* Appends rows whose variants are not shredded. */
 extern void row_file_write(RowFile *file, const LakeVector *const *columns,
 						   const uint32_t *selection, uint32_t count);
+
+/* Appends most of a row group.  The writer must not shred variants. */
+extern void row_file_copy(RowFile *file, const ParquetFile *source, int row_group,
+						  const LakeBitmap *deleted);
 
 /* Estimates the size of the file so far, in bytes. */
 extern uint64_t row_file_size(const RowFile *file);

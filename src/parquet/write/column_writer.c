@@ -544,6 +544,37 @@ leaf_writer_add_levels(LeafWriter *leaf, const uint16_t *reps,
 	}
 }
 
+/* ---- whole pages ---- */
+
+void
+leaf_writer_end_page(LeafWriter *leaf)
+{
+	if (leaf->coded)
+		abandon_dictionary(leaf);
+	if (leaf->page_levels > 0)
+		page_finish(leaf);
+}
+
+void
+leaf_writer_add_page(LeafWriter *leaf, PageBlock *block, PageRecord record, uint32_t rows,
+					 size_t plain_size)
+{
+	record.first_row = leaf->chunk_rows;
+	lake_array_append(&leaf->pages, record);
+	*leaf->last_block = block;
+	leaf->last_block = &block->next;
+	leaf->codec = leaf->options->codec;
+	leaf->encoded += block->size;
+	leaf->plain += plain_size;
+	leaf->chunk_rows += rows;
+	leaf->chunk_levels += rows;
+	leaf->chunk_nulls += (uint64_t) record.null_count;
+	leaf->chunk_values += rows - (uint64_t) record.null_count;
+	if (leaf->kind == KIND_BYTES)
+		leaf->chunk_value_bytes += plain_size;
+	leaf->totals->nan_count += record.nan_count;
+}
+
 /* ---- the chunk ---- */
 
 uint64_t

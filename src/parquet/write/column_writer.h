@@ -34,6 +34,17 @@ extern void leaf_writer_add_levels(LeafWriter *leaf, const uint16_t *reps,
 								   const LakeVector *vector,
 								   const uint32_t *values);
 
+/* Finishes the current page, if it has rows.  The rest of the chunk uses PLAIN encoding. */
+extern void leaf_writer_end_page(LeafWriter *leaf);
+
+/*
+ * After leaf_writer_end_page(), appends a complete PLAIN page of a top-level primitive column.
+ * block is in leaf->arena and has the codec of the options.  plain_size is its size in bytes
+ * before compression.  The caller updates the chunk's bounds and Bloom filter.
+ */
+extern void leaf_writer_add_page(LeafWriter *leaf, PageBlock *block, PageRecord record,
+								 uint32_t rows, size_t plain_size);
+
 /* Estimates the chunk's compressed size in bytes, including buffered data. */
 extern uint64_t leaf_writer_size(const LeafWriter *leaf);
 

@@ -13,12 +13,14 @@
 #include "io/uncommitted_files.h"
 #include "parquet/format/parquet_schema.h"
 #include "parquet/format/parquet_stats.h"
+#include "parquet/read/footer.h"
 #include "parquet/write/bloom_writer.h"
 #include "parquet/write/bounds_writer.h"
 #include "parquet/write/column_writer.h"
 #include "parquet/write/file_layout.h"
 #include "parquet/write/footer_writer.h"
 #include "parquet/write/nested_writer.h"
+#include "parquet/write/page_copier.h"
 #include "parquet/write/page_index_writer.h"
 #include "parquet/write/parquet_writer.h"
 #include "parquet/write/schema_writer.h"
@@ -256,12 +258,23 @@ measure_values(const ParquetWriter *writer)
 	return size;
 }
 
+/* Accounts for rows that all columns have received since measure_values() gave earlier_bytes. */
+static void
+count_rows(ParquetWriter *writer, uint64_t count, uint64_t earlier_bytes)
+{
+	uint64_t	bytes = measure_values(writer) - earlier_bytes;
+
+	writer->group_rows += (int64_t) count;
+	writer->group_size = measure_group(writer);
+	if (bytes > count * WIDE_ROW_BYTES)
+		writer->wide_bytes += bytes;
+}
+
 static void
 write_slice(ParquetWriter *writer, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count)
 {
 	uint64_t	earlier_bytes = measure_values(writer);
-	uint64_t	slice_bytes;
 
 	for (int i = 0; i < writer->field_count; i++)
 	{
@@ -273,11 +286,7 @@ write_slice(ParquetWriter *writer, const LakeVector *const *columns,
 			nested_write(node, columns[i], selection, first, count,
 						 writer->workspace->nested);
 	}
-	writer->group_rows += count;
-	writer->group_size = measure_group(writer);
-	slice_bytes = measure_values(writer) - earlier_bytes;
-	if (slice_bytes > (uint64_t) count * WIDE_ROW_BYTES)
-		writer->wide_bytes += slice_bytes;
+	count_rows(writer, count, earlier_bytes);
 }
 
 /*
@@ -312,6 +321,22 @@ parquet_writer_write(ParquetWriter *writer, const LakeVector *const *columns,
 		if (is_group_full(writer))
 			parquet_writer_flush(writer);
 	}
+}
+
+void
+parquet_writer_copy(ParquetWriter *writer, const ParquetFile *file, int row_group,
+					const LakeBitmap *deleted)
+{
+	uint64_t	first = (uint64_t) parquet_row_group_first_row(file, row_group);
+	uint64_t	rows = (uint64_t) parquet_row_group_rows(file, row_group);
+
+	/* In a new row group, each column keeps its choice of encoding. */
+	parquet_writer_flush(writer);
+	for (int i = 0; i < writer->field_count; i++)
+		page_copier_run(&writer->nodes[i], writer->workspace, file, row_group, i, deleted);
+	count_rows(writer, rows - bitmap_count_range(deleted, first, first + rows), 0);
+	if (is_group_full(writer))
+		parquet_writer_flush(writer);
 }
 
 uint64_t

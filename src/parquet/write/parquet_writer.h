@@ -6,6 +6,7 @@
 #ifndef LAKE_PARQUET_WRITER_H
 #define LAKE_PARQUET_WRITER_H
 
+#include "base/roaring/bitmap.h"
 #include "io/store.h"
 #include "parquet/format/parquet.h"
 #include "parquet/write/writer_options.h"
@@ -45,6 +46,14 @@ extern ParquetWriter *parquet_writer_create(LakeArena *arena,
 extern void parquet_writer_write(ParquetWriter *writer,
 								 const LakeVector *const *columns,
 								 const uint32_t *selection, uint32_t count);
+
+/*
+ * Begins a row group with the rows of one in a file, except for the positions in deleted.  This
+ * is much faster than parquet_writer_write() if few pages lose a row.  page_copier_accepts() must
+ * have approved the file.  Throws like parquet_reader_read() and parquet_writer_write().
+ */
+extern void parquet_writer_copy(ParquetWriter *writer, const ParquetFile *file, int row_group,
+								const LakeBitmap *deleted);
 
 /* Estimates the file size so far in bytes, including buffered rows. */
 extern uint64_t parquet_writer_size(const ParquetWriter *writer);

@@ -99,27 +99,39 @@ create_reader(ChangeBuilder *builder)
 										 schema->field_count, NULL);
 }
 
-/* Copies a file's remaining rows to new files, under the default spec. */
-static void
-rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
+/* Decodes and writes a file's rows that are not in deleted, and returns their number. */
+static int64
+copy_rows(ChangeBuilder *builder, const ScanTask *task, const LakeBitmap *deleted)
 {
 	int			count = pending_row_schema(builder->table)->field_count;
-	LakeArena  *scratch = lake_arena_create(builder->arena, "lake deletes");
+	int64		rows = 0;
 	LakeBatch	batch;
 
-	task_reader_advance(builder->reader, &file->file.task);
-	task_reader_delete(builder->reader,
-					   pending_bits_to_bitmap(scratch, file->deleted,
-											  file->word_count));
+	task_reader_advance(builder->reader, task);
+	task_reader_delete(builder->reader, deleted);
 	while (task_reader_next(builder->reader, &batch))
 	{
 		for (int i = 0; i < count; i++)
 			builder->columns[i] = task_reader_column(builder->reader, i);
 		data_writer_write(get_writer(builder), builder->columns,
 						  batch.selection, batch.selected_count);
-		if (file->file.written == NULL)
-			builder->copied += batch.selected_count;
+		rows += batch.selected_count;
 	}
+	return rows;
+}
+
+/* Copies a file's remaining rows to new files, under the default spec. */
+static void
+rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
+{
+	LakeArena  *scratch = lake_arena_create(builder->arena, "lake deletes");
+	const LakeBitmap *deleted = pending_bits_to_bitmap(scratch, file->deleted, file->word_count);
+	int64		rows = data_writer_copy(get_writer(builder), &file->file.task, deleted);
+
+	if (rows < 0)
+		rows = copy_rows(builder, &file->file.task, deleted);
+	if (file->file.written == NULL)
+		builder->copied += rows;
 	lake_arena_destroy(scratch);
 }
 
