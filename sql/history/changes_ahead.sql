@@ -80,7 +80,7 @@ SELECT names, (SELECT count(*) FROM lake.changes(NULL::v2, (SELECT id FROM start
                WHERE (c."row").id = 1 AND (c."row").v = 1 AND _change_type = 'update_after')
   FROM (VALUES ('{v}'::text[]), ('{id}'), ('{v}')) choices (names);
 
--- Rows that do not fit in memory are read from the file.
+-- Rows that do not fit in memory are read from the file.  Delta's smaller pages make that cheaper.
 SET work_mem = '64kB';
 SET hash_mem_multiplier = 1;
-SELECT rel, agrees(s, ', id, v, note, p', 'true'), scans(s) > 15 FROM starts s;
+SELECT rel, agrees(s, ', id, v, note, p', 'true'), scans(s) > CASE rel WHEN 'd' THEN 11 ELSE 15 END FROM starts s;

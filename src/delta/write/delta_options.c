@@ -16,6 +16,10 @@
 #define MAX_WRITER_VERSION 7
 #define STATS_STRING_LENGTH 32
 
+/* Changing a row rewrites its file, and encodes one page of each column again. */
+#define PAGE_BYTES	(128 << 10)
+#define PAGE_ROWS	8192
+
 /* ---- features ---- */
 
 [[noreturn]] static void
@@ -239,8 +243,8 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 			.codec = delta_codec(definition),
 			.level = CODEC_DEFAULT_LEVEL,
 			.row_group_bytes = 128 << 20,
-			.page_bytes = 1 << 20,
-			.page_rows = 20000,
+			.page_bytes = PAGE_BYTES,
+			.page_rows = PAGE_ROWS,
 			.dictionary_bytes = 2 << 20,
 			.target_file_bytes = target > 0 ? (uint64_t) target : 512 << 20,
 			.target_delete_bytes = 64 << 20,
