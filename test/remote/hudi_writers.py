@@ -79,7 +79,8 @@ class Writers(harness.LakeTest):
         """Only the last release of the lock comes after the commit point."""
         self.db.run(INCREMENT)
         for skip in itertools.count():
-            rule = self.s3.inject("PUT ", "status", status=400, skip=skip)
+            # After status 400, a conditional request would be repeated in Cloudflare R2's form.
+            rule = self.s3.inject("PUT ", "status", status=405, skip=skip)
             error = self.db.error(INCREMENT)
             self.assertEqual(rule.hits, 1)
             self.s3.clear()
