@@ -16,6 +16,7 @@
 #include "parser/parse_relation.h"
 #include "storage/procarray.h"
 #include "utils/datum.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -23,10 +24,26 @@
 #include "utils/timestamp.h"
 
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_sql.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_unpack);
+
+/*
+ * An entry is shared if its time is an odd number of microseconds.  A column for that would make
+ * every entry larger.  Entries from before 0.11.0 can seem shared, which only costs a lookup.
+ */
+#define SHARED_BIT	INT64CONST(1)
+#define IS_SHARED_SQL "date_part('microseconds', " MIRROR_TIME_COLUMN ")::integer % 2 = 1"
+
+/* The argument of renew_if_changed() */
+typedef struct Renewal
+{
+	const Mirror *mirror;
+	Snapshot	applied;
+	MemoryContext scratch;
+} Renewal;
 
 /* ---- packed columns; see mirror.h ---- */
 
@@ -133,14 +150,16 @@ mirror_queue_map(Relation queue, TupleDesc desc)
 	return attnums;
 }
 
-void
-mirror_queue_insert(Relation queue, const AttrNumber *attnums, TupleTableSlot *row)
+HeapTuple
+mirror_queue_form(Relation queue, const AttrNumber *attnums, TupleTableSlot *row, bool is_shared)
 {
+	TimestampTz time = (GetCurrentStatementStartTimestamp() & ~SHARED_BIT) |
+		(is_shared ? SHARED_BIT : 0);
 	TupleDesc	desc = RelationGetDescr(queue);
 	Datum	   *values = palloc(desc->natts * sizeof *values);
 	bool	   *nulls = palloc(desc->natts);
 
-	values[0] = TimestampTzGetDatum(GetCurrentStatementStartTimestamp());
+	values[0] = TimestampTzGetDatum(time);
 	nulls[0] = false;
 	for (int i = 1; i < desc->natts; i++)
 	{
@@ -154,12 +173,32 @@ mirror_queue_insert(Relation queue, const AttrNumber *attnums, TupleTableSlot *r
 				values[i] = pack(values[i], column);
 		}
 	}
-	heap_insert(queue, heap_form_tuple(desc, values, nulls), GetCurrentCommandId(true),
-				HEAP_INSERT_NO_LOGICAL, NULL);
+	return heap_form_tuple(desc, values, nulls);
 }
 
 void
-mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
+mirror_queue_store(Relation queue, HeapTuple entry)
+{
+	heap_insert(queue, entry, GetCurrentCommandId(true), HEAP_INSERT_NO_LOGICAL, NULL);
+}
+
+void
+mirror_queue_insert(Relation queue, const AttrNumber *attnums, TupleTableSlot *row)
+{
+	mirror_queue_store(queue, mirror_queue_form(queue, attnums, row, false));
+}
+
+bool
+mirror_queue_is_shared(Relation queue, HeapTuple entry)
+{
+	bool		is_null;
+	Datum		time = heap_getattr(entry, 1, RelationGetDescr(queue), &is_null);
+
+	return !is_null && (DatumGetTimestampTz(time) & SHARED_BIT) != 0;
+}
+
+static void
+add_entry(const Mirror *mirror, TupleTableSlot *row, bool is_shared)
 {
 	Relation	queue = table_open(mirror->queue, RowExclusiveLock);
 	const AttrNumber *attnums = mirror_queue_map(queue, row->tts_tupleDescriptor);
@@ -168,8 +207,14 @@ mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("queue \"%s\" does not have the columns of its source", mirror->name));
-	mirror_queue_insert(queue, attnums, row);
+	mirror_queue_store(queue, mirror_queue_form(queue, attnums, row, is_shared));
 	table_close(queue, NoLock);
+}
+
+void
+mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
+{
+	add_entry(mirror, row, false);
 }
 
 void
@@ -312,18 +357,100 @@ mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan s
 	return result;
 }
 
+/* Does a snapshot see a version of a row, which no transaction has replaced or is replacing? */
+static bool
+is_unchanged(Oid relid, ItemPointer tid, Snapshot snapshot)
+{
+	Relation	table = table_open(relid, NoLock);
+	TupleTableSlot *version = table_slot_create(table, NULL);
+	SnapshotData dirty;
+	bool		result;
+
+	InitDirtySnapshot(dirty);
+	result = table_tuple_fetch_row_version(table, tid, snapshot, version) &&
+		table_tuple_satisfies_snapshot(table, version, &dirty) &&
+		!TransactionIdIsValid(dirty.xmax);
+	ExecDropSingleTupleTableSlot(version);
+	table_close(table, NoLock);
+	return result;
+}
+
+/*
+ * RowCallback: adds a shared entry for a row of the source, unless it is unchanged.  The row has
+ * the tableoid, the ctid and the key.  arg is the Renewal.
+ */
+static void
+renew_if_changed(TupleTableSlot *row, void *arg)
+{
+	const Renewal *renewal = arg;
+	MemoryContext caller = MemoryContextSwitchTo(renewal->scratch);
+
+	slot_getallattrs(row);
+	if (!is_unchanged(DatumGetObjectId(row->tts_values[0]),
+					  (ItemPointer) DatumGetPointer(row->tts_values[1]), renewal->applied))
+		add_entry(renewal->mirror, row, true);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(renewal->scratch);
+}
+
+/* Returns a query for the rows that renew_if_changed() needs; see mirror_queued_rows_sql(). */
+static Query *
+shared_rows_query(const Mirror *mirror)
+{
+	QueryScope	scope = {0};
+	List	   *columns = mirror_columns(mirror->queue);
+	const char *key = mirror_column_list_sql(columns);
+	const char *entries = mirror_entries_sql(&scope, mirror->queue, IS_SHARED_SQL);
+	const char *source = mirror_table_sql(&scope, mirror->source);
+	const char *sql = psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM %s q) q,"
+							   " LATERAL (SELECT tableoid, ctid, %s FROM %s s WHERE %s OFFSET 0) s",
+							   key, entries, key, source, mirror_same_key_sql(&scope, mirror));
+
+	return internal_select(&scope, sql,
+						   list_concat(list_make2_oid(OIDOID, TIDOID),
+									   mirror_column_types(mirror->queue, columns)));
+}
+
+/*
+ * Queues the keys of the shared entries again if their rows have changed since a refresh's
+ * snapshot, or are being changed; see capture/shared_entries.c.
+ *
+ * Reads the source under a new snapshot, because a writer can have updated a row that was inserted
+ * after the refresh's, even in a new partition.  That snapshot still sees the entries that the
+ * current command has deleted.
+ */
+static void
+renew_shared_entries(const Mirror *mirror, Snapshot applied)
+{
+	Renewal		renewal = {.mirror = mirror, .applied = applied};
+
+	renewal.scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror entry",
+											ALLOCSET_DEFAULT_SIZES);
+	PushActiveSnapshot(GetLatestSnapshot());
+	AcceptInvalidationMessages();
+	(void) mirror_run_query(mirror, shared_rows_query(mirror), renew_if_changed, &renewal);
+	PopActiveSnapshot();
+	MemoryContextDelete(renewal.scratch);
+}
+
 void
 mirror_queue_clear(const Mirror *mirror, Snapshot snapshot)
 {
 	Relation	queue = table_open(mirror->queue, RowExclusiveLock);
 	TableScanDesc scan = compat_begin_scan(queue, snapshot);
 	HeapTuple	tuple;
+	bool		has_shared = false;
 
 	Assert(mirror_excludes_refreshes(mirror->target));
 	while ((tuple = heap_getnext(scan, ForwardScanDirection)) != NULL)
+	{
+		has_shared |= mirror_queue_is_shared(queue, tuple);
 		extension_table_delete(queue, &tuple->t_self);
+	}
 	table_endscan(scan);
 	table_close(queue, NoLock);
+	if (has_shared && mirror->has_key)
+		renew_shared_entries(mirror, snapshot);
 }
 
 bool

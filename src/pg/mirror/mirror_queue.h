@@ -17,8 +17,21 @@
  */
 extern AttrNumber *mirror_queue_map(Relation queue, TupleDesc desc);
 
-/* Queues a row.  attnums is the result of mirror_queue_map() for the row's descriptor. */
+/*
+ * Returns a palloc'd entry for a row.  attnums is the result of mirror_queue_map() for the row's
+ * descriptor.  capture/shared_entries.c explains is_shared.
+ */
+extern HeapTuple mirror_queue_form(Relation queue, const AttrNumber *attnums, TupleTableSlot *row,
+								   bool is_shared);
+
+/* Adds such an entry to the queue, and sets its t_self. */
+extern void mirror_queue_store(Relation queue, HeapTuple entry);
+
+/* Forms and stores an entry that is not shared. */
 extern void mirror_queue_insert(Relation queue, const AttrNumber *attnums, TupleTableSlot *row);
+
+/* Is an entry shared? */
+extern bool mirror_queue_is_shared(Relation queue, HeapTuple entry);
 
 /*
  * Queues a row of any table that has the queue's columns.  Raises 55000 if it lacks one, or
@@ -67,7 +80,10 @@ extern int64 mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 l
 extern bool mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan span,
 								  Snapshot snapshot);
 
-/* Deletes the entries that the snapshot sees.  The caller must exclude other refreshes. */
+/*
+ * Deletes the entries that the snapshot sees.  The caller must exclude other refreshes.  A shared
+ * entry is replaced with a new one if its row has changed since the snapshot.
+ */
 extern void mirror_queue_clear(const Mirror *mirror, Snapshot snapshot);
 
 /* Has this transaction changed rows of the locked source whose triggers have not fired yet? */

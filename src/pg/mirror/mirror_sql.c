@@ -156,6 +156,14 @@ mirror_table_sql(QueryScope *scope, Oid relid)
 }
 
 char *
+mirror_entries_sql(QueryScope *scope, Oid queue, const char *condition)
+{
+	return queue_sql(scope, queue,
+					 psprintf("(SELECT * FROM %s s WHERE %s)", internal_table(scope, queue),
+							  condition));
+}
+
+char *
 mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns)
 {
 	return psprintf("SELECT %s FROM %s s",

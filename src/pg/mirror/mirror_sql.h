@@ -19,6 +19,9 @@ extern List *mirror_column_types(Oid relid, const List *columns);
  */
 extern char *mirror_table_sql(QueryScope *scope, Oid relid);
 
+/* Likewise, for the entries of a queue that satisfy a condition on their stored columns */
+extern char *mirror_entries_sql(QueryScope *scope, Oid queue, const char *condition);
+
 /* Returns a query for all rows of a table, whose alias is s. */
 extern char *mirror_rows_sql(QueryScope *scope, Oid relid, const List *columns);
 

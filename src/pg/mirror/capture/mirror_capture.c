@@ -27,6 +27,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/ddl/table/ddl_definition.h"
+#include "pg/mirror/capture/shared_entries.h"
 #include "pg/mirror/cold/pending_check.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -352,6 +353,7 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 {
 	bool		is_insert = TRIGGER_FIRED_BY_INSERT(data->tg_event);
 	bool		is_update = TRIGGER_FIRED_BY_UPDATE(data->tg_event);
+	bool		keeps_key;
 
 	if (is_insert && session_restores_dump() && defers_loaded_row(capture, data->tg_trigslot))
 	{
@@ -388,11 +390,15 @@ queue_change(Capture *capture, Relation queue, const TriggerData *data)
 		mark_stale_once(capture);
 		return;
 	}
-	mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
+	keeps_key = is_update && !changes_key(capture->attnums, RelationGetDescr(queue),
+										  data->tg_trigslot, data->tg_newslot);
+	if (keeps_key && capture->phase == MIRROR_PLAIN)
+		shared_entries_add(queue, capture->attnums, data->tg_trigslot);
+	else
+		mirror_queue_insert(queue, capture->attnums, data->tg_trigslot);
 	if (is_insert)
 		note_new_key(capture, data->tg_trigslot, data->tg_trigtuple);
-	else if (is_update && changes_key(capture->attnums, RelationGetDescr(queue),
-									  data->tg_trigslot, data->tg_newslot))
+	else if (is_update && !keeps_key)
 	{
 		mirror_queue_insert(queue, capture->attnums, data->tg_newslot);
 		note_new_key(capture, data->tg_newslot, data->tg_newtuple);
