@@ -53,6 +53,20 @@ BEGIN
         CASE WHEN ours = theirs THEN cardinality(ours) || ' equal' ELSE 'DIFFERENT' END);
 END $$;
 
+-- The mirror loses if it must parse many values that the heap has in binary, unless they repeat.
+CREATE TABLE texts (id int PRIMARY KEY, body text, words tsvector, topic tsvector, amounts numeric[]);
+INSERT INTO texts SELECT g, body, body::tsvector, ('topic' || g % 3)::tsvector, array_fill(g, '{30}')
+    FROM generate_series(1, 3000) g, concat_ws(' ', g, 'a b c d e f g h i j k l m n o p q r s t u v w x y z') body;
+ANALYZE texts;
+SELECT FROM lake.mirror('texts', 'mirror_paths');
+CALL lake.refresh_mirrors('texts');
+SET seq_page_cost = 20;
+SET lakefdw.use_mirrors = on;
+SELECT condition, try('SELECT count(*) FROM texts WHERE ' || condition) FROM unnest(ARRAY[
+    'body LIKE ''7 %''', 'words @@ ''7''', 'id % 100 = 7 AND words @@ ''7''', 'topic @@ ''topic1''',
+    '7 = ANY (amounts)']) condition;
+DROP TABLE texts, texts_lake;
+
 -- Make the heap expensive.
 SET seq_page_cost = 500;
 SET random_page_cost = 500;

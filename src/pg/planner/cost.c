@@ -10,8 +10,11 @@
 
 #include <math.h>
 
+#include "access/htup_details.h"
 #include "access/sysattr.h"
+#include "catalog/pg_statistic.h"
 #include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
@@ -21,6 +24,7 @@
 #include "utils/selfuncs.h"
 
 #include "base/text.h"
+#include "pg/datum/typemap.h"
 #include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/footer_estimate.h"
@@ -64,6 +68,14 @@
 #define DOCUMENT_BUILD_COST 0.001
 #define DOCUMENT_SEARCH_COST 0.0002
 #define MIN_DOCUMENT_BYTES 128
+
+/*
+ * The costs of an input function for each value, and for each byte that it returns.  A column with
+ * at most DICTIONARY_VALUES values is taken to have dictionaries, whose entries are parsed once.
+ */
+#define INPUT_CALL_COST 0.05
+#define INPUT_BYTE_COST 0.009
+#define DICTIONARY_VALUES 1000
 
 /* The number of fields, of equal size, that a variant is assumed to have */
 #define ASSUMED_SHREDDED_FIELDS 20.0
@@ -545,6 +557,63 @@ document_cost(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *plan
 	return cost;
 }
 
+/* Are a column's values, or the elements of its arrays, built by their type's input function? */
+static bool
+is_parsed(const LakeColumn *column)
+{
+	const LakeType *type = column->field->type;
+	Oid			base = getBaseType(column->type_oid);
+
+	if (type->kind == LAKE_LIST && type_is_array(base))
+		base = getBaseType(get_element_type(base));
+	while (type->kind == LAKE_LIST)
+		type = type->fields[0].type;
+	return typemap_uses_text_form(type, base) && !type_is_enum(base);
+}
+
+/* Returns the cost for each row of a column that is parsed. */
+static Cost
+value_input_cost(PlannerInfo *root, const RelOptInfo *baserel, const LakeColumn *column)
+{
+	Var		   *var = makeVar(baserel->relid, column->attnum, column->type_oid, column->typmod,
+							  InvalidOid, 0);
+	int			width = cost_default_width(column->type_oid, column->typmod);
+	VariableStatData statistics;
+	bool		is_guess;
+	double		values;
+
+	examine_variable(root, (Node *) var, 0, &statistics);
+	values = get_variable_numdistinct(&statistics, &is_guess);
+	if (HeapTupleIsValid(statistics.statsTuple))
+		width = ((Form_pg_statistic) GETSTRUCT(statistics.statsTuple))->stawidth;
+	ReleaseVariableStats(statistics);
+	if (!is_guess && values <= DICTIONARY_VALUES)
+		return 0;
+	return INPUT_CALL_COST + width * INPUT_BYTE_COST;
+}
+
+/*
+ * Returns the cost of parsing the values that are stored as strings, such as those of a tsvector.
+ * It matters only against a source that has them in binary.  Other plans of a scan all pay it.
+ */
+static Cost
+input_cost(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *plan)
+{
+	Cost		cost = 0;
+
+	for (int i = 0; i < Min(plan->relation->column_count, baserel->max_attr); i++)
+	{
+		const LakeColumn *column = &plan->relation->columns[i];
+
+		if (column->field != NULL &&
+			bms_is_member(column->attnum - FirstLowInvalidHeapAttributeNumber, plan->attnums) &&
+			is_parsed(column))
+			cost += rows_needing(root, baserel, plan, column->attnum) *
+				value_input_cost(root, baserel, column);
+	}
+	return cost;
+}
+
 static bool
 has_external_param(Node *node, void *arg)
 {
@@ -584,6 +653,8 @@ estimate_reading(PlannerInfo *root, const RelOptInfo *baserel, LakePlan *plan, d
 		plan->read_bytes / BLCKSZ * BLOCK_READ_COST +
 		plan->planned_rows * fraction * list_length(plan->pushed) * ROW_FILTER_COST +
 		document_cost(root, baserel, plan);
+	if (plan->replaces_source)
+		plan->read_cost += input_cost(root, baserel, plan);
 }
 
 /* Might a scan start workers because of the time that it is expected to spend reading? */
