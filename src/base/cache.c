@@ -88,6 +88,7 @@ struct LakeCache
 	CacheEntry **buckets;
 	CacheEntry *newest;
 	CacheEntry *oldest;
+	CacheEntry *last_pinned;	/* it and all older ones are pinned; or NULL */
 	CacheEntry *versions;
 	CacheEntry *labels[LABEL_BUCKETS];
 	uint64_t	clock;			/* counts the uses of entries */
@@ -156,6 +157,8 @@ link_added(LakeCache *cache, CacheEntry *entry)
 static void
 unlink_lru(LakeCache *cache, CacheEntry *entry)
 {
+	if (cache->last_pinned == entry)
+		cache->last_pinned = entry->older;
 	if (entry->newer != NULL)
 		entry->newer->older = entry->older;
 	else
@@ -279,11 +282,14 @@ destroy(LakeCache *cache, CacheEntry *entry)
 	lake_arena_destroy(entry->arena);
 }
 
-/* Evicts unpinned entries, oldest first, while the cache exceeds its limit. */
+/*
+ * Evicts unpinned entries, oldest first, while the cache exceeds its limit.  A transaction on many
+ * tables pins thousands of entries, so it skips those that it has passed before.
+ */
 static void
 trim(LakeCache *cache)
 {
-	CacheEntry *entry = cache->oldest;
+	CacheEntry *entry = cache->last_pinned != NULL ? cache->last_pinned->newer : cache->oldest;
 
 	while (entry != NULL && cache->statistics.bytes - cache->oversized_bytes > cache->limit)
 	{
@@ -296,6 +302,8 @@ trim(LakeCache *cache)
 																		 entry->used_at};
 			destroy(cache, entry);
 		}
+		else
+			cache->last_pinned = entry;
 		entry = newer;
 	}
 }
@@ -355,6 +363,10 @@ release(void *arg)
 		entry->holder = NULL;
 	}
 	entry->pin_count--;
+	/* Ranks never decrease from the oldest entry to the newest. */
+	if (entry->pin_count == 0 && cache->last_pinned != NULL &&
+		entry->rank <= cache->last_pinned->rank)
+		cache->last_pinned = NULL;
 	if (entry->pin_count == 0 && (entry->is_replaced || entry->is_oversized))
 		destroy(cache, entry);
 	else

@@ -182,6 +182,31 @@ pinned_entries_may_exceed_the_limit(LakeArena *arena)
 }
 
 static void
+entry_is_evicted_once_it_is_unpinned(LakeArena *arena)
+{
+	LakeCache  *cache = create(arena);
+	LakeArena  *holders[4];
+	const char *paths[] = {"/a", "/b", "/c", "/d"};
+
+	cache_set_limit(cache, 200 * KB);
+	for (int i = 0; i < 4; i++)
+	{
+		holders[i] = lake_arena_create(arena, "holder");
+		add(cache, holders[i], paths[i], 1, i, 128 * KB);
+	}
+
+	/* Eviction has passed all four, and must return to each. */
+	lake_arena_destroy(holders[1]);
+	CHECK_INT(lookup(cache, "/b", 1), -1);
+	CHECK_INT(lookup(cache, "/d", 1), 3);
+	lake_arena_destroy(holders[3]);
+	CHECK_INT(lookup(cache, "/d", 1), -1);
+	lake_arena_destroy(holders[0]);
+	CHECK_INT(lookup(cache, "/a", 1), -1);
+	CHECK_INT(lookup(cache, "/c", 1), 2);
+}
+
+static void
 holder_can_pin_an_entry_twice(LakeArena *arena)
 {
 	LakeCache  *cache = create(arena);
@@ -468,6 +493,7 @@ static const UnitTest tests[] = {
 	UNIT(least_recently_used_is_evicted_first),
 	UNIT(lower_limit_applies_immediately),
 	UNIT(pinned_entries_may_exceed_the_limit),
+	UNIT(entry_is_evicted_once_it_is_unpinned),
 	UNIT(holder_can_pin_an_entry_twice),
 	UNIT(new_version_replaces_the_old),
 	UNIT(replaced_entry_lives_as_long_as_its_holder),

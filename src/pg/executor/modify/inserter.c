@@ -14,13 +14,23 @@
 #include "pg/transaction/lock.h"
 #include "types/row_buffer.h"
 
+/* While none exists, there is no need to search the tables, which can be thousands. */
+static int	inserter_count = 0;
+
+/* Memory context callback: notes the end of an inserter. */
+static void
+uncount_inserter(void *arg)
+{
+	inserter_count--;
+}
+
 /* Returns a cached inserter, or NULL. Discards stale entries on the way. */
 static Inserter *
 find_inserter(Oid relid, Oid user)
 {
 	dlist_iter	iter;
 
-	if (selector_has_settings())
+	if (inserter_count == 0 || selector_has_settings())
 		return NULL;
 	dlist_foreach(iter, &pending_tables)
 	{
@@ -59,8 +69,12 @@ create_inserter(Oid relid, Oid user, Snapshot snapshot)
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	Inserter   *inserter = palloc0(sizeof *inserter);
+	MemoryContextCallback *callback = palloc0(sizeof *callback);
 	LakeOpen	open_options = {.snapshot = snapshot, .user = user};
 
+	callback->func = uncount_inserter;
+	MemoryContextRegisterResetCallback(context, callback);
+	inserter_count++;
 	inserter->relid = relid;
 	inserter->context = context;
 	/* Read the counter first, to notice invalidations during the setup. */
