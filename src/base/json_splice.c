@@ -202,8 +202,10 @@ splice_text(LakeArena *arena, const SplicedObject *object)
 {
 	LakeBuffer	out;
 
+	/* buffer_reserve() would round up, and the text can stay in a cache. */
 	buffer_init(&out, arena);
-	buffer_reserve(&out, splice_size(object));
+	out.capacity = splice_size(object);
+	out.data = lake_realloc(arena, NULL, 0, out.capacity);
 	buffer_append_byte(&out, '{');
 	for (const SplicedMember *member = object->first; member != NULL; member = member->next)
 	{

@@ -19,6 +19,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xlog.h"
+#include "utils/memutils.h"
 
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_identity.h"
@@ -174,10 +175,15 @@ redundant_metadata_delete(const LakeRelation *relation, const LakeTable *head)
 {
 	const CleanupOps *cleanup = head->format->cleanup;
 	Batch		batch = {.relation = relation, .head = head};
+	MemoryContext scratch;
+	MemoryContext caller;
 
 	if (head->uuid == NULL || cleanup->deletes_old_metadata == NULL ||
 		!cleanup->deletes_old_metadata(head) || !cleanup->allows_deletion(relation->table))
 		return;
+	scratch = AllocSetContextCreate(CurrentMemoryContext, "lake redundant metadata",
+									ALLOCSET_DEFAULT_SIZES);
+	caller = MemoryContextSwitchTo(scratch);
 	batch.min_count = lake_store_is_remote(relation->store, lake_current_arena(),
 										   head->metadata_location) ? MIN_REMOTE_FILES : MIN_FILES;
 	batch.rel = private_table_open("queued_deletions", RowExclusiveLock);
@@ -185,4 +191,6 @@ redundant_metadata_delete(const LakeRelation *relation, const LakeTable *head)
 	if (batch.count >= batch.min_count && catalog_identity_allows_deletion())
 		delete_batch(&batch);
 	table_close(batch.rel, NoLock);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
 }

@@ -23,6 +23,9 @@ uint64		pending_transaction = 0;
 /* With more tables than this, their many nearly empty arenas would add up. */
 #define MANY_TABLES 20
 
+/* A log needs about 40 kB at first, and blocks that double would leave a third unused. */
+#define MAX_BLOCK_SIZE ALLOCSET_DEFAULT_INITSIZE
+
 /* An element of pending_tables, in TopTransactionContext */
 typedef struct KeyEntry
 {
@@ -329,8 +332,8 @@ PendingTable *
 pending_create(const LakeRelation *relation, PendingTable *previous)
 {
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext,
-												  "lake pending table",
-												  ALLOCSET_DEFAULT_SIZES);
+												  "lake pending table", 0,
+												  ALLOCSET_DEFAULT_INITSIZE, MAX_BLOCK_SIZE);
 	PendingTable *table = MemoryContextAllocZero(context, sizeof *table);
 
 	table->context = context;

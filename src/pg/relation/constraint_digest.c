@@ -19,6 +19,7 @@
 #include "catalog/pg_constraint.h"
 #include "catalog/pg_type.h"
 #include "foreign/foreign.h"
+#include "utils/memutils.h"
 #include "utils/syscache.h"
 
 #include "base/hash.h"
@@ -70,7 +71,11 @@ char *
 constraint_digest(const LakeRelation *relation, const char *branch)
 {
 	Oid			relid = relation->relid;
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake constraint digest",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
 	StringInfo	out = makeStringInfo();
+	uint64		hash;
 	ListCell   *cell;
 
 	appendStringInfo(out, "%d %s ", relation->table->schema->id, branch);
@@ -85,7 +90,10 @@ constraint_digest(const LakeRelation *relation, const char *branch)
 		describe_constraints(out, ConstraintTypidIndexId, Anum_pg_constraint_contypid, type->oid);
 		(void) describe_attributes(out, type->typrelid);
 	}
-	return psprintf("%016llx", (unsigned long long) hash_xxh64(out->data, out->len, relid));
+	hash = hash_xxh64(out->data, out->len, relid);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+	return psprintf("%016llx", (unsigned long long) hash);
 }
 
 bool

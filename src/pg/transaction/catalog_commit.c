@@ -18,6 +18,7 @@
 
 #include "access/htup_details.h"
 #include "access/xact.h"
+#include "utils/memutils.h"
 #include "utils/resowner.h"
 
 #include "base/bytes_map.h"
@@ -172,6 +173,19 @@ queue_superseded_metadata(const EntryCommit *entry)
 		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {.file = old->metadata_location},
 									size, false);
 	deletion_queue_end(queue);
+}
+
+/* Calls queue_superseded_metadata(), and frees its memory, since a commit can have many tables. */
+static void
+queue_and_free(const EntryCommit *entry)
+{
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake superseded metadata",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+
+	queue_superseded_metadata(entry);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
 }
 
 /* ---- committing ---- */
@@ -370,7 +384,7 @@ commit_all(EntryCommit *entries, int count)
 
 		/* A catalog that writes metadata files itself also deletes them. */
 		if (entries[i].commit.metadata_file != NULL)
-			queue_superseded_metadata(&entries[i]);
+			queue_and_free(&entries[i]);
 	}
 	for (; external < count && is_transactional(&entries[external]); external++)
 	{

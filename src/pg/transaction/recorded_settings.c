@@ -25,6 +25,7 @@
 #include "storage/lmgr.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -54,8 +55,14 @@ static void
 describe(void *arg)
 {
 	SettingsChange *change = arg;
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake table settings",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+	const char *settings = table_settings_describe(change->relation->relid, change->version);
 
-	change->settings = table_settings_describe(change->relation->relid, change->version);
+	MemoryContextSwitchTo(caller);
+	change->settings = pstrdup(settings);
+	MemoryContextDelete(scratch);
 }
 
 /* Is this an error about the metadata, such as a name that the database's encoding lacks? */

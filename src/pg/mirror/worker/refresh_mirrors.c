@@ -157,8 +157,13 @@ static void
 examine_catalog(void *arg)
 {
 	MirrorJob  *job = arg;
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror catalog",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
 
 	job->is_transactional = !mirror_is_external(job->mirror);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
 }
 
 /* Reads a status between steps, where the session's isolation level must not matter. */
