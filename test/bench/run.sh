@@ -55,7 +55,7 @@ mkdir -p "$BENCH_DIR"
 port=$(unused_port)
 cluster_create "shared_buffers = 3GB" "jit = off" \
 	"max_parallel_workers_per_gather = 0" "work_mem = 64MB" \
-	"max_wal_size = 16GB" "max_worker_processes = 12" \
+	"max_wal_size = 16GB" "max_worker_processes = 12" "max_locks_per_transaction = 256" \
 	"shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off" \
 	"lakefdw.mirror_interval = 0" "listen_addresses = '127.0.0.1'" "port = $port"
 PGPORT=$port
