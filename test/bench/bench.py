@@ -29,6 +29,7 @@ import delta
 import documents
 import embeddings
 import export
+import growth
 import history
 import hudi_scans
 import hudi_upsert
@@ -67,7 +68,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
                          "skipping", "column_types", "documents", "loops",
-                         "embeddings", "cold_rows", *UNDO_PARTS]
+                         "embeddings", "cold_rows", "growth", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -624,6 +625,10 @@ def bench_cold_rows(server, _):
     cold_rows.measure(server)
 
 
+def bench_growth(server, _):
+    growth.measure(server)
+
+
 def bench_lookup_trips(server, _):
     lookups.measure_trips(server)
 
@@ -690,7 +695,7 @@ def main():
                      "skipping", "column_types",
                      "round_trips", "simulated_s3", "live_schema",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
-                     "sessions", "loops", "embeddings", "cold_rows", *UNDO_PARTS}:
+                     "sessions", "loops", "embeddings", "cold_rows", "growth", *UNDO_PARTS}:
         write_data()
         write_sorted()
         create_tables()
