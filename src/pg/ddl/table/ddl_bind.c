@@ -5,6 +5,7 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "access/xact.h"
 #include "foreign/fdwapi.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -255,7 +256,7 @@ ddl_record_binding(const TableChange *change)
 		if (!after->columns[i].is_stored)
 			continue;
 		options = column_options(change, i);
-		ddl_store_column_options(change->relid, i + 1, options);
+		ddl_update_column_options(change->relid, i + 1, options);
 		if (ddl_get_option(options, "field_id") == NULL)
 			continue;
 		has_ids = true;
@@ -263,6 +264,7 @@ ddl_record_binding(const TableChange *change)
 			ddl_sets_option(change->before.columns[i].options, options,
 							"field_id");
 	}
+	CommandCounterIncrement();
 	if (after->error != NULL)
 		return;
 

@@ -420,7 +420,7 @@ ddl_with_option(List *options, const char *name, const char *value)
 	return list_concat(result, pending);
 }
 
-/* Updates the options column of a catalog tuple, if they have changed. */
+/* Updates the options column of a catalog tuple, if they have changed, in the current command. */
 static void
 store_options(Oid relid, Oid catalog_oid, int cache_id, HeapTuple tuple, int attnum, List *options)
 {
@@ -438,7 +438,6 @@ store_options(Oid relid, Oid catalog_oid, int cache_id, HeapTuple tuple, int att
 										  &attnum, &array, &is_null);
 		CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 		CacheInvalidateRelcacheByRelid(relid);
-		CommandCounterIncrement();
 	}
 	table_close(catalog, RowExclusiveLock);
 }
@@ -462,14 +461,22 @@ ddl_store_table_options(Oid relid, List *options)
 	store_options(relid, ForeignTableRelationId, FOREIGNTABLEREL,
 				  SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)),
 				  Anum_pg_foreign_table_ftoptions, options);
+	CommandCounterIncrement();
+}
+
+void
+ddl_update_column_options(Oid relid, AttrNumber attnum, List *options)
+{
+	store_options(relid, AttributeRelationId, ATTNUM,
+				  SearchSysCacheCopyAttNum(relid, attnum),
+				  Anum_pg_attribute_attfdwoptions, options);
 }
 
 void
 ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 {
-	store_options(relid, AttributeRelationId, ATTNUM,
-				  SearchSysCacheCopyAttNum(relid, attnum),
-				  Anum_pg_attribute_attfdwoptions, options);
+	ddl_update_column_options(relid, attnum, options);
+	CommandCounterIncrement();
 }
 
 /* Runs a command that follows another change, and that nothing must follow in turn. */

@@ -138,6 +138,12 @@ extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
 									 List *options);
 
 /*
+ * Likewise, but leaves CommandCounterIncrement() to the caller.  That rebuilds the descriptor of
+ * the table, which must not happen for each of its columns.
+ */
+extern void ddl_update_column_options(Oid relid, AttrNumber attnum, List *options);
+
+/*
  * Runs ALTER TABLE with the given action in order to follow the lake
  * table, which therefore is not changed, whatever option schema_changes says.
  */
