@@ -7,6 +7,9 @@
 /* A cache that exceeds this size starts again. */
 #define MAX_CACHE_BYTES		((size_t) 2 << 20)
 
+/* With more arguments, one block of entries would almost fill the cache. */
+#define MAX_ARGUMENTS		128
+
 /* The hit rate is judged only after this many misses. */
 #define MIN_MISSES			4096
 
@@ -266,7 +269,7 @@ word_cache_apply(WordCache *cache, LakeArena *batch, const WordColumn *columns,
 	uint32_t	entries;
 	WordColumn	result;
 
-	if (!prepare(cache, batch, columns, count))
+	if (cache->column_count > MAX_ARGUMENTS || !prepare(cache, batch, columns, count))
 		return cache->function(cache->arg, columns, count, batch);
 	entries = cache->table.records.count;
 	if ((cache->column_count == 1 || cache->column_count == 2) && entries > 0 &&

@@ -99,13 +99,17 @@ fetch_datums(LakeScan *scan, ScanColumn *column, const VectorType *type, const u
 	return result;
 }
 
+/* The columns are usually in order, so the search goes back from the last place it could have. */
 static ScanColumn *
 find_column(const LakeScan *scan, int attribute)
 {
-	for (int i = 0; i < scan->binding.column_count; i++)
+	int			count = scan->binding.column_count;
+	int			position = Min(attribute, count - 1);
+
+	for (int i = 0; i < count; i++, position = (position > 0 ? position : count) - 1)
 	{
-		if (scan->binding.columns[i].attribute == attribute)
-			return &scan->binding.columns[i];
+		if (scan->binding.columns[position].attribute == attribute)
+			return &scan->binding.columns[position];
 	}
 	return NULL;
 }
