@@ -109,6 +109,11 @@ SELECT * FROM ask('types', ARRAY[
     'u IN (''00000000-0000-0000-0000-000000000000'')',
     'fx = ''abcd''', 'fx < ''abcd''', 'fx > ''abc''', 'bi = ''\x00ff''',
     'bi > ''''', 'bi >= ''\x00''', 'bi < ''\x00ff00''', 'bi LIKE ''%''']);
+SELECT * FROM ask('types', ARRAY[
+    $$u::text = 'f79c3e09-677c-4bbd-a479-3f349cb785e7'$$, $$u::text = 'F79C3E09-677C-4BBD-A479-3F349CB785E7'$$,
+    $$u::text <> 'f79c3e09-677c-4bbd-a479-3f349cb785e7'$$, $$u::text <> 'f79c'$$, $$NOT (u::text = 'f79c' OR u::text = NULL)$$,
+    $$u::text IN ('x', '00000000-0000-0000-0000-000000000000')$$, $$u::text NOT IN ('x', '00000000-0000-0000-0000-000000000000')$$,
+    $$(u::text = 'x') IS NOT FALSE$$, $$u::text > 'a'$$]);
 
 -- text: inequalities and LIKE are pushed down only for bytewise collations
 SELECT * FROM ask('types', ARRAY[

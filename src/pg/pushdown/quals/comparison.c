@@ -16,11 +16,13 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/array.h"
+#include "utils/builtins.h"
 #include "utils/catcache.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
+#include "utils/uuid.h"
 
 #include "base/text.h"
 #include "pg/datum/value_from_datum.h"
@@ -169,6 +171,40 @@ list_labels(const PushScope *scope, PredicateOp op, const Operand *operand, Datu
 					 count);
 }
 
+/* ---- UUIDs as text ---- */
+
+/* Is this an equality or its negation between a uuid column that is cast to text, and text? */
+static bool
+match_uuid_text(const PushScope *scope, const Comparison *comparison, Oid type_oid,
+				Operand *operand)
+{
+	const CoerceViaIO *cast = (const CoerceViaIO *) comparison->operand;
+
+	return (comparison->op == PREDICATE_EQ || comparison->op == PREDICATE_NE) &&
+		IsA(cast, CoerceViaIO) && cast->resulttype == TEXTOID && type_oid == TEXTOID &&
+		OidIsValid(comparison->collation) && get_collation_isdeterministic(comparison->collation) &&
+		column_operand_match(scope->relation, scope->varno, (Node *) cast->arg, operand) &&
+		operand->type_oid == UUIDOID && operand->field->type->kind == LAKE_UUID;
+}
+
+/* Returns the predicate for such a comparison.  Only one spelling of a UUID can be equal. */
+static Predicate *
+compare_uuid_text(const PushScope *scope, PredicateOp op, const LakeField *field, Datum value)
+{
+	const char *string = TextDatumGetCString(value);
+	pg_uuid_t	uuid;
+	char		spelling[37];
+
+	if (text_parse_uuid(string, strlen(string), uuid.data))
+	{
+		text_format_uuid(uuid.data, spelling);
+		if (strcmp(string, spelling) == 0)
+			return push_compare_field(scope, op, field, UUIDOID, UUIDPGetDatum(&uuid));
+	}
+	return push_leaf(scope, op == PREDICATE_EQ ? PREDICATE_FALSE : PREDICATE_NOT_NULL, field,
+					 NULL, 0);
+}
+
 /* ---- single values ---- */
 
 /* Can the stored values of a column be tested against a literal of this type? */
@@ -205,9 +241,11 @@ comparison_push(const PushScope *scope, const Comparison *comparison, Predicate 
 	Oid			type_oid = getBaseType(exprType((Node *) comparison->literal));
 	Operand		operand;
 	NullableDatum literal;
+	bool		is_uuid_text = match_uuid_text(scope, comparison, type_oid, &operand);
 
-	if (!column_operand_match(scope->relation, scope->varno, comparison->operand, &operand) ||
-		!is_comparable(scope, comparison, &operand, type_oid))
+	if (!is_uuid_text &&
+		(!column_operand_match(scope->relation, scope->varno, comparison->operand, &operand) ||
+		 !is_comparable(scope, comparison, &operand, type_oid)))
 	{
 		PushResult	status = time_range_push(scope, comparison, result);
 
@@ -219,6 +257,8 @@ comparison_push(const PushScope *scope, const Comparison *comparison, Predicate 
 		return PUSH_LATER;
 	if (literal.isnull)
 		*result = predicate_constant(scope->arena, false);
+	else if (is_uuid_text)
+		*result = compare_uuid_text(scope, comparison->op, operand.field, literal.value);
 	else
 		*result = compare_column(scope, comparison, &operand, type_oid, literal.value);
 	return *result != NULL ? PUSH_DONE : PUSH_NO;
