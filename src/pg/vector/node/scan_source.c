@@ -109,9 +109,9 @@ keep_parsed(ScanSource *self, int column, const WordColumn *words, const uint32 
 			uint32 count)
 {
 	if (self->accepted_count > 0 || count != self->slice_length ||
-		 CurrentMemoryContext != self->memory.context ||
+		CurrentMemoryContext != self->memory.context ||
 		!scan_parses_text(self->scan, self->loaders[column]) ||
-		 memcmp(fetched, self->rows, count * sizeof(uint32)) != 0)
+		memcmp(fetched, self->rows, count * sizeof(uint32)) != 0)
 		return;
 	if (self->parsed == NULL)
 		self->parsed = palloc0_array(WordColumn, scan_desc(self)->natts);
