@@ -81,7 +81,8 @@ catch_up(Oid relid, bool needs_all_rows)
 
 	/* Rejected rows stay queued, as do late rows without a key. */
 	ddl_push_snapshot();
-	if (needs_all_rows && mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0)
+	if (needs_all_rows && mirror_queue_count(mirror, GetActiveSnapshot(),
+											 result.renewed_entries + 1) > result.renewed_entries)
 		throw_incomplete(mirror, result.rejection);
 	PopActiveSnapshot();
 }

@@ -43,6 +43,7 @@ typedef struct Renewal
 	const Mirror *mirror;
 	Snapshot	applied;
 	MemoryContext scratch;
+	int64		count;			/* of the entries added */
 } Renewal;
 
 /* ---- packed columns; see mirror.h ---- */
@@ -153,8 +154,12 @@ mirror_queue_map(Relation queue, TupleDesc desc)
 HeapTuple
 mirror_queue_form(Relation queue, const AttrNumber *attnums, TupleTableSlot *row, bool is_shared)
 {
-	TimestampTz time = (GetCurrentStatementStartTimestamp() & ~SHARED_BIT) |
-		(is_shared ? SHARED_BIT : 0);
+	/*
+	 * A refresh, which renews shared entries, can be part of a long
+	 * statement.
+	 */
+	TimestampTz time = is_shared ? GetCurrentTimestamp() | SHARED_BIT :
+		GetCurrentStatementStartTimestamp() & ~SHARED_BIT;
 	TupleDesc	desc = RelationGetDescr(queue);
 	Datum	   *values = palloc(desc->natts * sizeof *values);
 	bool	   *nulls = palloc(desc->natts);
@@ -382,13 +387,16 @@ is_unchanged(Oid relid, ItemPointer tid, Snapshot snapshot)
 static void
 renew_if_changed(TupleTableSlot *row, void *arg)
 {
-	const Renewal *renewal = arg;
+	Renewal    *renewal = arg;
 	MemoryContext caller = MemoryContextSwitchTo(renewal->scratch);
 
 	slot_getallattrs(row);
 	if (!is_unchanged(DatumGetObjectId(row->tts_values[0]),
 					  (ItemPointer) DatumGetPointer(row->tts_values[1]), renewal->applied))
+	{
 		add_entry(renewal->mirror, row, true);
+		renewal->count++;
+	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(renewal->scratch);
 }
@@ -413,13 +421,13 @@ shared_rows_query(const Mirror *mirror)
 
 /*
  * Queues the keys of the shared entries again if their rows have changed since a refresh's
- * snapshot, or are being changed; see capture/shared_entries.c.
+ * snapshot, or are being changed; see capture/shared_entries.c.  Returns how many.
  *
  * Reads the source under a new snapshot, because a writer can have updated a row that was inserted
  * after the refresh's, even in a new partition.  That snapshot still sees the entries that the
  * current command has deleted.
  */
-static void
+static int64
 renew_shared_entries(const Mirror *mirror, Snapshot applied)
 {
 	Renewal		renewal = {.mirror = mirror, .applied = applied};
@@ -431,9 +439,10 @@ renew_shared_entries(const Mirror *mirror, Snapshot applied)
 	(void) mirror_run_query(mirror, shared_rows_query(mirror), renew_if_changed, &renewal);
 	PopActiveSnapshot();
 	MemoryContextDelete(renewal.scratch);
+	return renewal.count;
 }
 
-void
+int64
 mirror_queue_clear(const Mirror *mirror, Snapshot snapshot)
 {
 	Relation	queue = table_open(mirror->queue, RowExclusiveLock);
@@ -449,8 +458,7 @@ mirror_queue_clear(const Mirror *mirror, Snapshot snapshot)
 	}
 	table_endscan(scan);
 	table_close(queue, NoLock);
-	if (has_shared && mirror->has_key)
-		renew_shared_entries(mirror, snapshot);
+	return has_shared && mirror->has_key ? renew_shared_entries(mirror, snapshot) : 0;
 }
 
 bool

@@ -82,9 +82,10 @@ extern bool mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary
 
 /*
  * Deletes the entries that the snapshot sees.  The caller must exclude other refreshes.  A shared
- * entry is replaced with a new one if its row has changed since the snapshot.
+ * entry is replaced with a new one if its row has changed since the snapshot.  Returns the number
+ * of those.
  */
-extern void mirror_queue_clear(const Mirror *mirror, Snapshot snapshot);
+extern int64 mirror_queue_clear(const Mirror *mirror, Snapshot snapshot);
 
 /* Has this transaction changed rows of the locked source whose triggers have not fired yet? */
 extern bool mirror_queue_lags(const Mirror *mirror);

@@ -385,7 +385,7 @@ run_refresh(void *arg)
 					   (TimeSpan) {DT_NOBEGIN, refresh->boundary.value});
 	else
 		summarize_queued_rows(mirror, &refresh->boundary);
-	mirror_queue_clear(mirror, refresh->snapshot);
+	refresh->result.renewed_entries = mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;
 	refresh->state.is_copied = true;

@@ -16,6 +16,7 @@ typedef struct RefreshResult
 	int64		inserted_rows;
 	int64		rejected_rows;	/* they remain queued */
 	ErrorData  *rejection;		/* the error for the first of those, or NULL */
+	int64		renewed_entries;	/* queued for changes after the snapshot */
 } RefreshResult;
 
 /*

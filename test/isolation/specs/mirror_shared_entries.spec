@@ -38,6 +38,7 @@ step rollback		{ ROLLBACK; }
 session refresher
 setup				{ RESET lakefdw.injection_point; }
 step refresh		{ CALL lake.refresh_mirrors(); }
+step tag			{ SELECT FROM lake.create_tag('a_lake', 'tag'); SELECT sum(v) FROM lake.at(NULL::a_lake, ref => 'tag'); }
 step arm			{ SET lakefdw.injection_point = 'mirror-refresh'; }
 
 session other
@@ -58,6 +59,9 @@ permutation refresh begin save twice undo write commit read
 # The writer is still open during two refreshes, and then commits or rolls back.
 permutation refresh twice begin write refresh refresh read commit read refresh read
 permutation refresh twice begin write refresh rollback refresh read
+
+# Its change does not keep a tag from getting all committed rows.
+permutation refresh twice begin write tag commit read
 
 # It commits between the refresh's snapshot and its removal of the entry.
 permutation refresh twice hold arm refresh write release read refresh read
