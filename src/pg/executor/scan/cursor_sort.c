@@ -25,6 +25,7 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
 #include "parser/parsetree.h"
+#include "utils/sortsupport.h"
 #include "utils/tuplestore.h"
 
 #include "compute/top_n.h"
