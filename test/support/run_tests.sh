@@ -30,7 +30,8 @@ for suite in "$@"; do
 	case $suite in
 		lint | unit | fuzz | arm64) lane=core ;;
 		isolation | tap | sessions) lane=$suite install=install-test-library ;;
-		canary | gateway) lane=isolation install=${install:-install} ;;
+		canary) lane=isolation install=${install:-install} ;;
+		gateway) lane=tap install=${install:-install} ;;
 		remote | services) lane=remote install=install-test-library ;;
 		*) lane=server install=${install:-install} ;;
 	esac
