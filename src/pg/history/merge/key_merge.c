@@ -3,13 +3,7 @@
  *
  * A merge applies a list of steps to the current version.  Each step replaces "old" rows, which its
  * base has, by "new" ones, which its incoming version has.
- *
- * Each column takes the side that has changed it.  A row conflicts if both sides have changed a
- * column differently, if one has changed the row and the other has deleted it, or if both have
- * inserted it with different values.  Only versions are compared, so neither the number of the
- * commits between them nor their engines matter.
- *
- * What others have changed stays disputed in all further steps, even if one step agrees with it.
+ * row_merge.c decides what becomes of each key.
  *
  * The cost follows the changes, not the table:
  *
@@ -23,7 +17,7 @@
 #include "base/hash.h"
 #include "pg/history/merge/key_merge.h"
 #include "pg/history/merge/row_groups.h"
-#include "pg/history/merge/row_versions.h"
+#include "pg/history/merge/row_merge.h"
 #include "pg/relation/constraint_digest.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -48,22 +42,15 @@ typedef struct LackedColumns
 	const Bitmapset *with_unseen;
 } LackedColumns;
 
-/* The row of one key, as the steps so far have left it */
+/* The merge of one key after another */
 typedef struct MergedRow
 {
+	RowMerge	decision;
 	KeyMerge   *merge;
 	RowVersions *versions;
-	LakeBytes  *cells;			/* its values, and any row id */
 	LackedColumns *lacked;
-	const RowVersion *current;	/* NULL if the table lacks the key */
-	const RowVersion *origin;	/* the version that the cells began as; NULL
-								 * if the row does not exist */
-	bool		is_touched;		/* have others written it after the commits
-								 * that are being undone? */
-	Bitmapset  *disputed;		/* columns that earlier steps found changed */
-	bool		is_combined;	/* has it changes of both sides? */
-	RowConflicts *conflicts;	/* where its last conflict is recorded, or
-								 * NULL */
+	RowConflicts *conflicts;	/* where the key's last conflict is recorded,
+								 * or NULL */
 } MergedRow;
 
 /* ---- steps ---- */
@@ -127,33 +114,6 @@ merge_step_create(const RowChange *change, const LakeSnapshot *base, const Chang
 
 /* ---- one key ---- */
 
-/*
- * Do two rows differ in a column that can conflict?  A generated column cannot, since it is
- * computed from the others.  Nor can one in change->unseen, since it keeps its current value.
- */
-static inline bool
-differs(const MergedRow *row, int column, const LakeBytes *a, const LakeBytes *b)
-{
-	return !row_versions_equal(row->versions, column, a[column], b[column]) &&
-		!bms_is_member(column, row->merge->change->computed->generated) &&
-		!bms_is_member(column, row->merge->change->unseen);
-}
-
-/*
- * Are two rows equal in all columns that can conflict, except for the ignored ones?  Callers ignore
- * the columns that an older version lacks, because filling a new column is no change.
- */
-static bool
-is_equal(const MergedRow *row, const LakeBytes *a, const LakeBytes *b, const Bitmapset *ignored)
-{
-	for (int i = 0; i < row->merge->change->columns.count; i++)
-	{
-		if (differs(row, i, a, b) && !bms_is_member(i, ignored))
-			return false;
-	}
-	return true;
-}
-
 /* Adds a version's row to a set, unless the version is NULL. */
 static void
 add_version(RowSet *set, const RowVersion *version)
@@ -162,25 +122,22 @@ add_version(RowSet *set, const RowVersion *version)
 		row_set_add_row(set, version->rows, version->position);
 }
 
-/* Replaces the whole row by a version, or deletes it if that is NULL. */
-static void
-take_version(MergedRow *row, const RowVersion *version)
+static bool
+cells_equal(const RowMerge *row, int column, LakeBytes a, LakeBytes b)
 {
-	row->origin = version;
-	row->is_combined = false;
-	if (version != NULL)
-		memcpy(row->cells, version->cells, row->merge->change->merged.width * sizeof(LakeBytes));
+	return row_versions_equal(((const MergedRow *) row)->versions, column, a, b);
 }
 
 /*
- * Records the three versions of a conflicting row, and returns true if the incoming side wins.
+ * Records the three versions of a conflicting row.
  *
  * A key can conflict in several steps.  Each further conflict goes to the next RowConflicts of the
  * list, so that lake.conflicts() can show them as separate rows.
  */
-static bool
-resolve_conflict(MergedRow *row, const RowVersion *old, const RowVersion *new)
+static void
+note_conflict(RowMerge *decision, const RowVersion *old, const RowVersion *new)
 {
+	MergedRow  *row = (MergedRow *) decision;
 	KeyMerge   *merge = row->merge;
 
 	if (row->conflicts != NULL && row->conflicts->next == NULL)
@@ -190,10 +147,24 @@ resolve_conflict(MergedRow *row, const RowVersion *old, const RowVersion *new)
 	}
 	row->conflicts = row->conflicts == NULL ? &merge->conflicts : row->conflicts->next;
 	add_version(row->conflicts->base, old);
-	add_version(row->conflicts->current, row->current);
+	add_version(row->conflicts->current, decision->current);
 	add_version(row->conflicts->incoming, new);
 	merge->conflicts.count++;
-	return merge->action == RESOLVE_OVERWRITE;
+}
+
+static bool
+is_written(const RowMerge *row, bool is_same)
+{
+	KeyMerge   *merge = ((const MergedRow *) row)->merge;
+
+	return merge->is_written(merge, row->current->rows, row->current->position);
+}
+
+static void
+note_occupied(RowMerge *row, const RowVersion *new)
+{
+	((MergedRow *) row)->merge->occupied += hash_xxh64(new->rows->key.data, new->rows->key.len,
+													   new->position);
 }
 
 /*
@@ -201,248 +172,31 @@ resolve_conflict(MergedRow *row, const RowVersion *old, const RowVersion *new)
  * If that id neither stays with its key nor goes away, a new row could bring it back a second time.
  */
 static void
-require_same_id(const MergedRow *row, const RowVersion *old, const LakeBytes *other)
+require_same_id(const RowMerge *row, const RowVersion *old, const LakeBytes *other)
 {
-	RowChange  *change = row->merge->change;
+	RowChange  *change = ((const MergedRow *) row)->merge->change;
+	int			id = change->columns.count;
 
-	if (change->keeps_ids &&
-		(other == NULL || differs(row, change->columns.count, old->cells, other)))
+	if (change->keeps_ids && (other == NULL || !cells_equal(row, id, old->cells[id], other[id])))
 		change->keeps_ids = false;
 }
 
-/*
- * Merges the insertion of a row.  If the key is taken, an equal row counts as present, and any
- * other one conflicts.  A free key conflicts only if an earlier step has found it changed by
- * others.
- */
+/* Applies all steps to one key, whose versions lie from "next" to before "end". */
 static void
-merge_insert(MergedRow *row, const RowVersion *new)
+apply_steps(RowMerge *row, const RowVersion *next, const RowVersion *end)
 {
-	bool		is_taken = row->origin != NULL;
-	bool		is_uncontested = !is_taken && row->disputed == NULL;
-
-	row->is_touched = is_taken;
-	if (is_taken)
-		row->merge->occupied += hash_xxh64(new->rows->key.data, new->rows->key.len, new->position);
-	if (is_taken && is_equal(row, row->cells, new->cells, new->missing))
-		row->merge->present++;
-	else if (is_uncontested || resolve_conflict(row, NULL, new))
-		take_version(row, new);
-}
-
-/* In a revert, are the reverted commits known to have written the row as it is now? */
-static bool
-is_written(const MergedRow *row)
-{
-	const RowVersion *current = row->current;
-
-	/*
-	 * Any origin other than the current row was restored by an earlier step,
-	 * because a later one of the reverted commits had deleted it.
-	 */
-	return !row->is_touched && (row->origin != current ||
-								row->merge->is_written(row->merge, current->rows,
-													   current->position));
-}
-
-/*
- * Decides whether a step deletes an existing row, and records a conflict if others have changed it.
- *
- * A cherry-pick deletes a row that equals the old one.  That does not suffice for a revert, because
- * a later load may have written the row again, unless the user has asked for RESOLVE_MATCH.
- */
-static bool
-may_delete(MergedRow *row, const RowVersion *old)
-{
-	KeyMerge   *merge = row->merge;
-	bool		is_same = is_equal(row, row->cells, old->cells, old->missing);
-	bool		is_intact = merge->is_written != NULL ? is_written(row) : is_same;
-
-	if ((is_intact && row->disputed == NULL) || resolve_conflict(row, old, NULL))
-		return true;
-	if (merge->action != RESOLVE_MATCH || !is_same)
-		return false;
-	merge->matched++;
-	return true;
-}
-
-/* Merges the deletion of a row.  If it is gone already, that is no conflict. */
-static void
-merge_delete(MergedRow *row, const RowVersion *old)
-{
-	bool		deletes = row->origin != NULL && may_delete(row, old);
-
-	row->merge->anticipated += row->origin == NULL;
-	require_same_id(row, old, deletes ? row->cells : NULL);
-	if (deletes)
-		take_version(row, NULL);
-}
-
-/*
- * Merges an update from "old" to "new", column by column.  A column takes the new value if others
- * have left it alone.  If both sides have changed it differently, the row conflicts.  So does an
- * effective update of a row that others have deleted.
- */
-static void
-merge_update(MergedRow *row, const RowVersion *old, const RowVersion *new)
-{
-	const RowChange *change = row->merge->change;
-	bool		takes_any = false;
-	bool		keeps_any = false;
-	bool		disputes_any = false;
-
-	require_same_id(row, old, new->cells);
-	if (row->origin == NULL)
-	{
-		if (is_equal(row, old->cells, new->cells, NULL) || !resolve_conflict(row, old, new))
-			return;
-		take_version(row, new);
-
-		/* Clear the row id, which may live on under another key. */
-		row->cells[change->columns.count].len = 0;
-		return;
-	}
-	for (int i = 0; i < change->columns.count; i++)
-	{
-		bool		is_changed;
-		bool		is_disputed;
-
-		if (bms_is_member(i, new->missing))
-			continue;
-		if (!differs(row, i, row->cells, new->cells))
-		{
-			row->merge->anticipated += differs(row, i, old->cells, new->cells);
-			continue;
-		}
-		is_changed = differs(row, i, row->cells, old->cells) || bms_is_member(i, row->disputed);
-		is_disputed = is_changed && differs(row, i, old->cells, new->cells);
-		disputes_any |= is_disputed;
-		if (!is_changed || (is_disputed && row->merge->action == RESOLVE_OVERWRITE))
-		{
-			row->cells[i] = new->cells[i];
-			takes_any = true;
-		}
-		else
-			keeps_any = true;
-	}
-	if (disputes_any)
-		(void) resolve_conflict(row, old, new);
-
-	/*
-	 * If no compared column differs, take all new values, because another
-	 * engine can change a generated column alone.
-	 */
-	if (!takes_any && !keeps_any && bms_is_empty(new->missing))
-		memcpy(row->cells, new->cells, change->columns.count * sizeof(LakeBytes));
-	row->is_combined |= takes_any && keeps_any;
-}
-
-/* Merges an update, deletion or insertion.  A version is NULL if it lacks the key. */
-static void
-merge_change(MergedRow *row, const RowVersion *old, const RowVersion *new)
-{
-	if (old != NULL && new != NULL)
-		merge_update(row, old, new);
-	else if (old != NULL)
-		merge_delete(row, old);
-	else if (new != NULL)
-		merge_insert(row, new);
-}
-
-/*
- * Returns the columns in which others have changed the row since the version "old".  If they have
- * inserted or deleted it, those are all columns.
- */
-static Bitmapset *
-find_disputed(const MergedRow *row, const RowVersion *old)
-{
-	bool		is_inserted_or_deleted = (old == NULL) != (row->origin == NULL);
-	Bitmapset  *columns = NULL;
-
-	if (old == NULL && row->origin == NULL)
-		return NULL;
-	for (int i = 0; i < row->merge->change->columns.count; i++)
-	{
-		if (is_inserted_or_deleted ||
-			(differs(row, i, row->cells, old->cells) && !bms_is_member(i, old->missing)))
-			columns = bms_add_member(columns, i);
-	}
-	return columns;
-}
-
-/*
- * Does a step start from the version that the previous one has arrived at?  Either is NULL if it
- * lacks the key.  Stops keeping row ids if their ids differ.
- */
-static bool
-continues(const MergedRow *row, const RowVersion *previous, const RowVersion *old)
-{
-	if (previous == NULL || old == NULL)
-		return previous == old;
-	require_same_id(row, old, previous->cells);
-	return is_equal(row, previous->cells, old->cells, NULL);
-}
-
-/*
- * Applies all steps to one key, whose versions lie from "next" to before "end".
- *
- * Steps that continue each other are merged as one change, from "old" to "new".  Otherwise the
- * result would depend on whether a commit of other rows happened to lie between them.
- *
- * In a revert, other commits can have written the key between two steps.  That concerns only the
- * steps that follow in the list, so row->is_touched is not set until the next change begins.
- */
-static void
-apply_steps(MergedRow *row, const RowVersion *next, const RowVersion *end)
-{
-	const RowVersion *old = NULL;
-	const RowVersion *new = NULL;
-	bool		has_change = false;
-	bool		touches_next_change = false;
-
 	while (next < end)
 	{
 		const RowVersion *sets[SETS_PER_STEP] = {0};
 		int			step = next->set / SETS_PER_STEP;
-		bool		deletes_touched_row;
 
 		/* Collect this step's versions of the key. */
 		for (; next < end && next->set / SETS_PER_STEP == step; next++)
 			sets[next->set % SETS_PER_STEP] = next;
-		touches_next_change |= sets[SET_TOUCHED] != NULL;
-		if (sets[SET_OLD] == NULL && sets[SET_NEW] == NULL)
-			continue;
-
-		/*
-		 * Merge the change so far, unless this step extends it.  Deleting a
-		 * row that others have written must be a change of its own, even if
-		 * the values are equal, so that may_delete() sees the conflict.
-		 */
-		deletes_touched_row = touches_next_change && sets[SET_NEW] == NULL;
-		if (has_change && (!continues(row, new, sets[SET_OLD]) || deletes_touched_row))
-		{
-			Bitmapset  *disputed = find_disputed(row, old);
-
-			merge_change(row, old, new);
-			row->disputed = bms_join(row->disputed, disputed);
-			has_change = false;
-		}
-
-		/* Begin a change with this step, or extend the current one. */
-		if (!has_change)
-		{
-			old = sets[SET_OLD];
-			row->is_touched |= touches_next_change;
-			touches_next_change = false;
-		}
-		new = sets[SET_NEW];
-		has_change = true;
+		if (sets[SET_TOUCHED] != NULL)
+			row_merge_touch(row);
+		row_merge_step(row, sets[SET_OLD], sets[SET_NEW]);
 	}
-
-	/* is_mergeable() has found a step that changes the key. */
-	Assert(has_change);
-	merge_change(row, old, new);
-	bms_free(row->disputed);
 }
 
 /*
@@ -478,7 +232,7 @@ is_unchanged(const MergedRow *row)
 {
 	for (int i = 0; i < row->merge->change->columns.count; i++)
 	{
-		if (!row_versions_equal(row->versions, i, row->cells[i], row->current->cells[i]))
+		if (!row_versions_equal(row->versions, i, row->decision.cells[i], row->decision.current->cells[i]))
 			return false;
 	}
 	return true;
@@ -492,9 +246,9 @@ static RowVersion
 add_unseen(const MergedRow *row)
 {
 	const Bitmapset *unseen = row->merge->change->unseen;
-	RowVersion	origin = *row->origin;
+	RowVersion	origin = *row->decision.origin;
 
-	if (row->current != NULL || unseen == NULL)
+	if (row->decision.current != NULL || unseen == NULL)
 		return origin;
 	if (row->lacked->with_unseen == NULL || row->lacked->missing != origin.missing)
 		*row->lacked = (LackedColumns) {origin.missing, bms_union(origin.missing, unseen)};
@@ -512,36 +266,34 @@ merge_key(MergedRow *row, const RowVersion *group, int count)
 	const KeyMerge *merge = row->merge;
 	int			current_set = list_length(merge->steps) * SETS_PER_STEP;
 
-	if (group[count - 1].set == current_set)
-	{
-		row->current = &group[--count];
-		take_version(row, row->current);
-	}
-	apply_steps(row, group, group + count);
+	row->conflicts = NULL;
+	row_merge_begin(&row->decision, group[count - 1].set == current_set ? &group[--count] : NULL);
+	apply_steps(&row->decision, group, group + count);
+	row_merge_end(&row->decision);
 
 	/*
 	 * Keep the current values of the columns that the steps' commits lacked.
 	 */
-	if (row->current != NULL)
+	if (row->decision.current != NULL)
 	{
 		for (int i = -1; (i = bms_next_member(merge->change->unseen, i)) >= 0;)
-			row->cells[i] = row->current->cells[i];
+			row->decision.cells[i] = row->decision.current->cells[i];
 	}
-	if (row->current != NULL && row->origin != NULL && is_unchanged(row))
+	if (row->decision.current != NULL && row->decision.origin != NULL && is_unchanged(row))
 	{
-		require_same_id(row, row->current, row->cells);
+		require_same_id(&row->decision, row->decision.current, row->decision.cells);
 		return;
 	}
-	add_version(merge->change->removals, row->current);
-	if (row->origin != NULL)
+	add_version(merge->change->removals, row->decision.current);
+	if (row->decision.origin != NULL)
 	{
 		RowVersion	origin = add_unseen(row);
 
-		row_versions_emit(row->versions, row->cells, &origin);
+		row_versions_emit(row->versions, row->decision.cells, &origin);
 	}
-	merge->change->merged.deletes |= row->origin == NULL && row->current != NULL;
-	merge->change->merged.inserts |= row->origin != NULL && row->current == NULL;
-	merge->change->merged.combined += row->is_combined;
+	merge->change->merged.deletes |= row->decision.origin == NULL && row->decision.current != NULL;
+	merge->change->merged.inserts |= row->decision.origin != NULL && row->decision.current == NULL;
+	merge->change->merged.combined += row->decision.is_combined;
 }
 
 /* ---- all keys ---- */
@@ -680,9 +432,11 @@ read_versions(const KeyMerge *merge, const RowSet *current)
 void
 key_merge(KeyMerge *merge)
 {
-	LakeBytes  *cells = palloc0_array(LakeBytes, merge->change->columns.count + 1);
-	LackedColumns lacked = {0};
-	RowVersions *versions;
+	static const RowMergeOps ops = {
+		cells_equal, note_conflict, is_written, require_same_id, note_occupied
+	};
+	const RowChange *change = merge->change;
+	MergedRow	row = {{&ops, merge->action}, merge, .lacked = &(LackedColumns) {0}};
 	const RowVersion *group;
 	int			count;
 
@@ -690,10 +444,23 @@ key_merge(KeyMerge *merge)
 	merge->conflicts = row_change_no_conflicts(merge->change);
 	merge->conflicts.key = merge->key;
 	merge->ambiguous = row_set_create(merge->change->source);
-	versions = read_versions(merge, find_current(merge));
-	while ((count = row_versions_next(versions, &group)) > 0)
+	row.versions = read_versions(merge, find_current(merge));
+	row.decision.is_revert = merge->is_written != NULL;
+	row.decision.column_count = change->columns.count;
+	row.decision.width = change->merged.width;
+	row.decision.cells = palloc0_array(LakeBytes, change->columns.count + 1);
+
+	/*
+	 * A generated column is computed from the others, and an unseen one keeps
+	 * its current value.
+	 */
+	row.decision.ignored = bms_union(change->computed->generated, change->unseen);
+	while ((count = row_versions_next(row.versions, &group)) > 0)
 	{
 		if (is_mergeable(merge, group, count))
-			merge_key(&(MergedRow) {merge, versions, cells, &lacked}, group, count);
+			merge_key(&row, group, count);
 	}
+	merge->matched += row.decision.matched;
+	merge->present += row.decision.present;
+	merge->anticipated += row.decision.anticipated;
 }
