@@ -14,7 +14,6 @@
 #include "access/tupconvert.h"
 #include "access/xact.h"
 #include "commands/trigger.h"
-#include "executor/execPartition.h"
 #include "storage/procarray.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -27,6 +26,7 @@
 #include "pg/mirror/tiering/tuple_life.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/util/compat_heap.h"
+#include "pg/util/row_router.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
@@ -51,8 +51,7 @@ struct HotTable
 	EState	   *estate;			/* owns all memory */
 	Relation	source;
 	TupleTableSlot *row;
-	ModifyTableState *router;	/* NULL until a row is routed */
-	PartitionTupleRouting *routing;
+	RowRouter	router;
 	List	   *leaves;			/* HotLeaf */
 	HotLeaf    *leaf;			/* of the current row */
 };
@@ -71,6 +70,8 @@ hot_table_open(const Mirror *mirror, Snapshot snapshot)
 	table->snapshot = snapshot;
 	table->estate = estate;
 	table->source = table_open(mirror->source, AccessShareLock);
+	table->router.estate = estate;
+	table->router.table = table->source;
 	table->row = ExecInitExtraTupleSlot(estate, RelationGetDescr(table->source), &TTSOpsVirtual);
 	MemoryContextSwitchTo(caller);
 	return table;
@@ -86,8 +87,7 @@ hot_table_close(HotTable *table)
 		table_close(leaf->info->ri_RelationDesc, NoLock);
 	}
 	ExecCloseResultRelations(table->estate);
-	if (table->routing != NULL)
-		ExecCleanupTupleRouting(table->router, table->routing);
+	row_router_end(&table->router);
 	table_close(table->source, NoLock);
 	FreeExecutorState(table->estate);
 }
@@ -203,22 +203,6 @@ explain_missing_partition(void *arg)
 			mirror->tiering_column);
 }
 
-static void
-begin_routing(HotTable *table)
-{
-	MemoryContext caller = MemoryContextSwitchTo(table->estate->es_query_cxt);
-	ModifyTableState *router = makeNode(ModifyTableState);
-
-	router->ps.state = table->estate;
-	router->operation = CMD_INSERT;
-	router->mt_nrels = 1;
-	router->resultRelInfo = router->rootResultRelInfo = makeNode(ResultRelInfo);
-	InitResultRelInfo(router->resultRelInfo, table->source, 0, NULL, 0);
-	table->router = router;
-	table->routing = ExecSetupPartitionTupleRouting(table->estate, table->source);
-	MemoryContextSwitchTo(caller);
-}
-
 void
 hot_table_route(HotTable *table)
 {
@@ -227,20 +211,12 @@ hot_table_route(HotTable *table)
 		.callback = explain_missing_partition,
 		.arg = unconstify(Mirror *, table->mirror)
 	};
-	const ResultRelInfo *partition;
+	Oid			leaf;
 
-	if (table->source->rd_rel->relkind != RELKIND_PARTITIONED_TABLE)
-	{
-		use_leaf(table, table->mirror->source);
-		return;
-	}
-	if (table->routing == NULL)
-		begin_routing(table);
 	error_context_stack = &context;
-	partition = ExecFindPartition(table->router, table->router->resultRelInfo, table->routing,
-								  table->row, table->estate);
+	leaf = row_router_find(&table->router, table->row);
 	error_context_stack = context.previous;
-	use_leaf(table, RelationGetRelid(partition->ri_RelationDesc));
+	use_leaf(table, leaf);
 }
 
 bool
