@@ -126,6 +126,18 @@ is_created_with_snapshot(const PendingTable *table)
 	return is_new;
 }
 
+/* Adds the session's role, application and commit message. */
+static void
+add_author(KeyValue *pairs, int *count)
+{
+	add_entry(pairs, count, SUMMARY_USER,
+			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
+	if (application_name != NULL && application_name[0] != '\0')
+		add_entry(pairs, count, SUMMARY_APPLICATION, name_to_lake(application_name));
+	if (lake_commit_message[0] != '\0')
+		add_entry(pairs, count, SUMMARY_MESSAGE, name_to_lake(lake_commit_message));
+}
+
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const KeyValue *
 make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
@@ -139,12 +151,9 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	*count = 0;
 	add_entry(pairs, count, SUMMARY_XID,
 			  psprintf(UINT64_FORMAT, U64FromFullTransactionId(GetTopFullTransactionId())));
-	add_entry(pairs, count, SUMMARY_USER,
-			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
-	if (application_name != NULL && application_name[0] != '\0')
-		add_entry(pairs, count, SUMMARY_APPLICATION, name_to_lake(application_name));
-	if (lake_commit_message[0] != '\0')
-		add_entry(pairs, count, SUMMARY_MESSAGE, name_to_lake(lake_commit_message));
+	/* A refresh only copies the changes of others. */
+	if (!strings_equal(table->replica_mark.key, SUMMARY_MIRROR_REFRESH))
+		add_author(pairs, count);
 	/* The rows of one foreign table have not met the constraints of another. */
 	add_entry(pairs, count, SUMMARY_CONSTRAINTS,
 			  table->users.mixes_tables ? "unknown" : constraint_digest(table->relation, branch));
