@@ -184,6 +184,95 @@ CREATE FUNCTION lake.tier_counts(rel regclass, OUT hot_rows bigint, OUT cold_row
 COMMENT ON FUNCTION lake.tier_counts(regclass) IS
   'counts the rows of a tiered table that are in the heap, and those that are only in the lake';
 
+-- The ordinary tables that have a history.  "since" is infinite while one is paused.
+CREATE TABLE lake_private.histories (
+  source oid PRIMARY KEY,
+  log oid NOT NULL,
+  format smallint NOT NULL,
+  period interval NOT NULL,
+  since timestamptz NOT NULL,
+  obstacle "char" NOT NULL,
+  key int2vector NOT NULL,
+  secret uuid NOT NULL
+);
+COMMENT ON TABLE lake_private.histories IS 'internal: the ordinary tables that have a history';
+
+CREATE TABLE lake_private.history_progress (
+  log oid,
+  source oid,
+  since timestamptz NOT NULL,
+  obstacle "char" NOT NULL,
+  lost_at timestamptz NOT NULL,
+  moved_until timestamptz NOT NULL,
+  expired_until timestamptz NOT NULL,
+  PRIMARY KEY (log, source)
+) WITH (autovacuum_vacuum_scale_factor = 0);
+COMMENT ON TABLE lake_private.history_progress IS
+  'internal: the part of each such history that is in the lake';
+
+-- The rows last for seconds, so they are neither compressed nor analyzed.
+CREATE TABLE lake_private.history_queue (
+  xid bigint NOT NULL,
+  committed_at timestamptz,
+  log oid NOT NULL,
+  data bytea NOT NULL
+) WITH (autovacuum_vacuum_scale_factor = 0, toast_tuple_target = 8160);
+ALTER TABLE lake_private.history_queue ALTER data SET STORAGE EXTERNAL, ALTER data SET STATISTICS 0;
+COMMENT ON TABLE lake_private.history_queue IS
+  'internal: the entries of such histories that have not been moved to the lake yet';
+
+CREATE FUNCTION lake.keep_history(source regclass, period interval) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_keep_history'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.keep_history IS
+  'sets how long the changes of a mirrored table can be read and undone';
+
+CREATE FUNCTION lake.keep_schema_history(schema regnamespace, period interval)
+  RETURNS SETOF regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_keep_schema_history'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.keep_schema_history IS
+  'sets how long the changes of the mirrored tables of a schema can be read and undone';
+
+CREATE FUNCTION lake.transactions(schema regnamespace, since timestamptz = '-infinity',
+    until timestamptz = 'infinity', committed_by text = 'public')
+  RETURNS TABLE (id bigint, committed_at timestamptz, committed_by text, application text,
+    summary jsonb, rel regclass, rows_added bigint, rows_removed bigint, message text)
+  AS 'MODULE_PATHNAME', 'lakefdw_transactions'
+  LANGUAGE C STABLE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.transactions IS
+  'lists the transactions that have changed the ordinary and lake tables of a schema';
+
+CREATE FUNCTION lake.revert_transactions(ids bigint[], on_conflict text = 'error',
+    force boolean = false)
+  RETURNS TABLE (rel regclass, previous_snapshot_id bigint, current_snapshot_id bigint,
+    rows_added bigint, rows_removed bigint, rows_combined bigint, conflicts bigint, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_transactions'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
+COMMENT ON FUNCTION lake.revert_transactions IS
+  'undoes transactions in all ordinary and lake tables, keeping all later ones';
+
+-- The planner puts calls of this into queries on lake.at.  It checks the privileges itself.
+CREATE FUNCTION lake_private.past_rows(rel anyelement, as_of timestamptz, only_keys boolean)
+  RETURNS SETOF anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_past_rows' LANGUAGE C STABLE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake_private.past_rows IS
+  'internal: returns the rows of an ordinary table at a time that have changed since';
+
+CREATE FUNCTION lake_private.history_of(mirror regclass, OUT history interval,
+    OUT history_since timestamptz)
+  AS 'MODULE_PATHNAME', 'lakefdw_history_of' LANGUAGE C STABLE STRICT PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake_private.history_of IS
+  'internal: returns two columns of the view mirrors';
+
+GRANT EXECUTE ON FUNCTION lake_private.past_rows, lake_private.history_of TO PUBLIC;
+
+CREATE OR REPLACE VIEW lake.mirrors AS
+  SELECT * FROM lake_private.lakefdw_mirror_list() l LEFT JOIN LATERAL
+    (SELECT tiering_column, keep_local, keep_lake, time_zone, transparent
+     FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true,
+    lake_private.history_of(l.mirror) h;
+
 -- Protect the new tables like the other private ones, and undo any default privileges.
 DO $$
 DECLARE
@@ -192,7 +281,8 @@ DECLARE
 BEGIN
   FOREACH rel IN ARRAY '{lake_private.restored_places, lake_private.created_tables,
     lake_private.seen_tables, lake_private.seen_columns, lake_private.key_summaries,
-    lake_private.cold_versions, lake_private.past_places}'::regclass[]
+    lake_private.cold_versions, lake_private.past_places, lake_private.histories,
+    lake_private.history_progress, lake_private.history_queue}'::regclass[]
   LOOP
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);

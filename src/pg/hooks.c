@@ -48,6 +48,8 @@
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/ddl/transparent_command.h"
+#include "pg/mirror/log/log_clock.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -67,6 +69,10 @@
 #include "pg/mirror/transparent/run_checks.h"
 #include "pg/mirror/transparent/source_limit.h"
 #include "pg/mirror/transparent/whole_table.h"
+#include "pg/mirror/undo/local_revert.h"
+#include "pg/mirror/undo/past_table.h"
+#include "pg/mirror/undo/revert_transactions.h"
+#include "pg/mirror/undo/row_changes.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
@@ -132,6 +138,7 @@ lake_shmem_request(void)
 	key_lock_request_memory();
 	worker_schedule_request_memory();
 	client_lease_request_memory();
+	log_clock_request_memory();
 }
 
 static void
@@ -144,6 +151,7 @@ lake_shmem_startup(void)
 	key_lock_attach_memory();
 	worker_schedule_attach_memory();
 	client_lease_attach_memory();
+	log_clock_attach_memory();
 }
 
 /* ---- planner ---- */
@@ -268,7 +276,10 @@ static void
 lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEntry *rte)
 {
 	if (rte->rtekind == RTE_FUNCTION)
+	{
 		files_scan_add_path(rel, rte);
+		past_table_pass_key(rel, rte);
+	}
 	else if (rte->rtekind == RTE_SUBQUERY && rte->inh)
 	{
 		whole_table_correct_cost(root, rel);
@@ -438,6 +449,8 @@ lake_executor_start(QueryDesc *query, int eflags)
 		merge_before_start(query);
 	statement_start(query, eflags, start_plan, prepare_rows);
 	write_statement_started(query);
+	if (!may_be_cursor(query))
+		transaction_log_note_writer(query->estate);
 	planned_version_forget_all();
 	if (may_merge)
 		merge_after_start(query, eflags);
@@ -652,8 +665,15 @@ hooks_install(void)
 		mirror_path_prepare, mirror_path_complete, scan_mirror_begin, scan_is_bypassed,
 		scan_mirror_end
 	};
+	static const SourceHistoryHooks reading = {past_table_convert, row_changes_list};
+	static const LocalUndoHooks undoing = {
+		revert_transactions_of_table, revert_transactions_list_conflicts, undo_set_of_range,
+		undo_set_has_changes, local_revert_apply
+	};
 
 	replica_scan = mirror_scan;
+	source_history = reading;
+	local_undo = undoing;
 	tiering_verify_keys = cold_constraints_verify_keys;
 	mirror_hooks_install();
 	transparency_init();

@@ -29,6 +29,7 @@
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/cold/pending_check.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/transparent/recheck_node.h"
 #include "pg/mirror/worker/mirror_worker.h"
@@ -51,12 +52,16 @@ PG_FUNCTION_INFO_V1(lakefdw_handler);
 PG_FUNCTION_INFO_V1(lakefdw_validator);
 PG_FUNCTION_INFO_V1(lakefdw_rest_request);
 
-/* Records what the transaction's DDL has replaced.  This is the argument of xact_init(). */
+/*
+ * Records what the transaction's DDL has replaced, and its changes of ordinary tables.  This is the
+ * argument of xact_init().
+ */
 static void
-record_ddl(int64 time_ms)
+record_transaction(int64 time_ms)
 {
 	before_drop_record_replaced(time_ms);
 	past_places_record(time_ms);
+	transaction_log_finish(time_ms);
 }
 
 void
@@ -68,7 +73,8 @@ _PG_init(void)
 	disk_cache_init();
 	guc_define();
 	pending_check_init();
-	xact_init(record_ddl);
+	xact_init(record_transaction);
+	transaction_log_init();
 	time_travel_init();
 	vector_hooks.init();
 	cursor_sort_init();

@@ -53,8 +53,9 @@ LAYERS = """
     pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/vector
-    pg/clone | pg/mirror/cold pg/mirror pg/mirror/tiering
+    pg/clone | pg/mirror/log pg/mirror/cold pg/mirror pg/mirror/tiering
     pg/mirror/scan | pg/mirror/transparent
+    pg/mirror/undo
     pg/mirror/capture | pg/mirror/ddl | pg/mirror/worker
     pg/rest_server | pg/without
     pg

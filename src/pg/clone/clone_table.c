@@ -110,6 +110,8 @@ clone_find_obstacle(Oid relid)
 
 	if (!is_lake_foreign_table(relid))
 		return "It is not a lake table.";
+	if (replica_table.is_log(relid))
+		return "It holds the history of ordinary tables.";
 	options_get_table(relid, &options);
 	return options_obstacle(GetForeignServerIdByRelId(relid), &options);
 }

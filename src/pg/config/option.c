@@ -276,6 +276,7 @@ static const LakeOption lake_options[] = {
 	{"mirror", ForeignTableRelationId, check_not_empty},
 	{"tiering_column", ForeignTableRelationId, check_not_empty},
 	{"transparent", ForeignTableRelationId, NULL, "true"},
+	{"history", ForeignTableRelationId, check_not_empty},
 	{"leftover", ForeignTableRelationId, NULL, "true"},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},

@@ -21,11 +21,13 @@
 #include "pg/datum/to_datum.h"
 #include "pg/functions/arguments.h"
 #include "pg/history/cherrypick/pick.h"
+#include "pg/history/common/local_undo.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/conflicts.h"
 #include "pg/history/revert/revert.h"
 #include "pg/planner/time_travel.h"
 #include "pg/relation/privilege.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -281,9 +283,8 @@ find_conflicts(FunctionCallInfo fcinfo, const LakeRelation *head)
 	return pick_find_conflicts(&pick);
 }
 
-/* lake.conflicts(): returns the base, current and incoming version of each conflicting row. */
-Datum
-lakefdw_conflicts(PG_FUNCTION_ARGS)
+static void
+list_lake_conflicts(FunctionCallInfo fcinfo)
 {
 	Oid			relid = time_travel_relation(get_fn_expr_argtype(fcinfo->flinfo, 0),
 											 "lake.conflicts");
@@ -303,7 +304,7 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 
 	conflicts = find_conflicts(fcinfo, head);
 	if (conflicts.count == 0)
-		return (Datum) 0;
+		return;
 	listing = begin_listing(conflicts.base->source->relation, conflicts.key);
 	for (const RowConflicts *part = &conflicts; part != NULL; part = part->next)
 	{
@@ -313,5 +314,18 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 		sort_rows(&listing, part->incoming, 2);
 		return_rows(&listing, (ReturnSetInfo *) fcinfo->resultinfo);
 	}
+}
+
+/* lake.conflicts(): returns the base, current and incoming version of each conflicting row. */
+Datum
+lakefdw_conflicts(PG_FUNCTION_ARGS)
+{
+	Oid			source = replica_source_with_history(get_fn_expr_argtype(fcinfo->flinfo, 0));
+
+	/* An ordinary table has neither cherry-picks nor merges. */
+	if (OidIsValid(source) && PG_ARGISNULL(ARG_INTO) && strcmp(get_operation(fcinfo), "revert") == 0)
+		local_undo.list_conflicts(fcinfo, source);
+	else
+		list_lake_conflicts(fcinfo);
 	return (Datum) 0;
 }

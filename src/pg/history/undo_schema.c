@@ -3,7 +3,8 @@
  *
  * Both lock all lake tables of the schema, so that no transaction is undone in only some of them,
  * and so that live writers cannot make the commit fail.  They then plan every table before they
- * change the first, since the repair of one can take minutes.
+ * change the first, since the repair of one can take minutes.  The ordinary tables that have a
+ * history are undone through common/local_undo.h.
  */
 #include "postgres.h"
 
@@ -13,7 +14,6 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
-#include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -26,6 +26,7 @@
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/common/local_undo.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_ids.h"
 #include "pg/history/moved_tables.h"
@@ -47,6 +48,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 #include "table/lineage/lineage.h"
 
@@ -100,6 +102,8 @@ typedef struct SchemaUndo
 	List	   *transactions;	/* UndoneTransactions */
 	BytesMap	by_record;		/* finds those by their record */
 	SelectedCommits selected;	/* the roles and matches of all tables */
+	bool		is_rollback;
+	LocalUndo  *local;			/* for the ordinary tables with a history */
 } SchemaUndo;
 
 /* ---- the tables ---- */
@@ -135,6 +139,17 @@ add_outside_partitions(List *relids)
 	return result;
 }
 
+static bool
+has_parent_with_history(Oid relid)
+{
+	while (OidIsValid(relid = relation_partition_parent(relid)))
+	{
+		if (replica_table.has_history(relid))
+			return true;
+	}
+	return false;
+}
+
 /* Returns the reason for omitting a relation without opening it, or NULL. */
 static const char *
 find_omission(Oid relid)
@@ -146,8 +161,12 @@ find_omission(Oid relid)
 
 	if (get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE)
 		return "Omitted: only its partitions have rows.";
+	if (get_rel_relkind(relid) == RELKIND_RELATION && has_parent_with_history(relid))
+		return "Omitted: the history of its parent covers it.";
 	if (!is_lake_foreign_table(relid))
 		return "Omitted: it is not a lake table.";
+	if (replica_table.is_log(relid))
+		return "Omitted: it holds the history of ordinary tables.";
 	if (replica_table.is_replica(relid))
 		return "Omitted: it is a mirror.";
 	relation = lake_relation_create(relid, &how);
@@ -500,6 +519,44 @@ plan_tables(SchemaUndo *undo)
 	return changed;
 }
 
+/* Selects the transactions of the ordinary tables.  "changed" is the result of plan_tables(). */
+static void
+plan_ordinary_tables(SchemaUndo *undo, const List *changed)
+{
+	LocalRange	range = {NIL, undo->repaired, undo->selection, undo->is_rollback};
+	const LakeRelation *lake = changed == NIL ? NULL : ((UndoneTable *) linitial(changed))->relation;
+
+	foreach_oid(relid, undo->relids)
+	{
+		if (replica_table.has_history(relid))
+			range.sources = lappend_oid(range.sources, relid);
+	}
+	undo->local = local_undo.select(&range, &undo->selected);
+	if (lake != NULL && !catalog_has(lake->catalog, CATALOG_JOINS_TRANSACTION) &&
+		local_undo.has_changes(undo->local))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot change table \"%s\" and ordinary tables atomically", lake->name),
+				errdetail("It is not in the hosted catalog."),
+				errhint("Repair the tables outside that catalog one by one first, or use lake.revert_transactions()."));
+}
+
+/* Undoes those transactions, and replaces the outcomes of their tables. */
+static void
+apply_ordinary_tables(SchemaUndo *undo)
+{
+	ConflictAction action = undo->is_rollback ? RESOLVE_OVERWRITE : undo->action;
+
+	foreach_ptr(const TableOutcome, outcome, local_undo.apply(undo->local, action))
+	{
+		foreach_ptr(UndoneTable, table, undo->tables)
+		{
+			if (table->outcome.relid == outcome->relid)
+				table->outcome = *outcome;
+		}
+	}
+}
+
 /*
  * Locks, plans and changes the tables of the schema in the first argument, and puts a row for each
  * into the function's result.  Returns false if there was nothing to undo.
@@ -512,21 +569,18 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 	undo->context = CurrentMemoryContext;
 	undo->schema = PG_GETARG_OID(0);
 	bytes_map_init(&undo->by_record, lake_current_arena());
-	if (get_namespace_name(undo->schema) == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_SCHEMA),
-				errmsg("schema with OID %u does not exist", undo->schema));
-	if (compat_namespace_aclcheck(undo->schema, GetUserId(), ACL_USAGE) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(undo->schema));
+	schema_check_usage(undo->schema);
 	InitMaterializedSRF(fcinfo, 0);
 	progress_begin(undo->name, InvalidOid);
 	progress_phase("locking tables");
 	lock_tables(undo);
 	moved_tables_check(undo->schema, undo->relids, undo->repaired, &undo->selection);
 	changed = plan_tables(undo);
+	plan_ordinary_tables(undo, changed);
 	foreach_ptr(UndoneTable, table, changed)
 		visit_table(undo, table, psprintf("table %d of %d", foreach_current_index(table) + 1,
 										  list_length(changed)), apply_table);
+	apply_ordinary_tables(undo);
 	warn_of_other_schemas(undo);
 	report_dropped_tables(undo);
 	foreach_ptr(const UndoneTable, table, changed)
@@ -534,7 +588,7 @@ undo_schema(FunctionCallInfo fcinfo, SchemaUndo *undo)
 	foreach_ptr(const UndoneTable, table, undo->tables)
 		outcome_add(fcinfo, &table->outcome);
 	progress_end();
-	return changed != NIL;
+	return changed != NIL || local_undo.has_changes(undo->local);
 }
 
 /* ---- revert ---- */
@@ -606,7 +660,7 @@ describe_examined(const SchemaUndo *undo)
 	return psprintf("schema \"%s\"", schema);
 }
 
-/* lake.revert_schema(): reverts the commits of a period in all lake tables of a schema. */
+/* lake.revert_schema(): reverts the commits of a period in all tables of a schema. */
 Datum
 lakefdw_revert_schema(PG_FUNCTION_ARGS)
 {
@@ -693,11 +747,11 @@ apply_rollback(const SchemaUndo *undo, const UndoneTable *table)
 	return outcome;
 }
 
-/* lake.rollback_schema(): returns all lake tables of a schema to their versions at a time. */
+/* lake.rollback_schema(): returns all tables of a schema to their versions at a time. */
 Datum
 lakefdw_rollback_schema(PG_FUNCTION_ARGS)
 {
-	SchemaUndo	undo = {"rollback_schema", plan_rollback, apply_rollback};
+	SchemaUndo	undo = {"rollback_schema", plan_rollback, apply_rollback, .is_rollback = true};
 
 	change_check_command("lake.rollback_schema()");
 	maintenance_check_execute("rollback_to_snapshot");

@@ -16,6 +16,7 @@
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/maintenance/retainers.h"
 #include "pg/relation/managed_record.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
@@ -152,5 +153,7 @@ retainers_list(const LakeRelation *relation)
 	}
 	if (!cleanup->allows_deletion(table))
 		add_name(&retainers, "property gc.enabled");
+	if (relation->is_replica && replica_table.is_in_history(relation->relid))
+		add_name(&retainers, "history of the source");
 	return makeArrayResult(retainers.names, CurrentMemoryContext);
 }

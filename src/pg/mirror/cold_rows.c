@@ -33,6 +33,7 @@
 #include "pg/mirror/cold/repack.h"
 #include "pg/mirror/cold/tier_lock.h"
 #include "pg/mirror/cold_rows.h"
+#include "pg/mirror/log/kept_history.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/stale_rows.h"
@@ -97,22 +98,29 @@ cold_rows_change(const Mirror *mirror, void (*function) (void *arg), void *arg)
 }
 
 void
-cold_rows_retain_version(Oid target, const LakeSnapshot *version, const char *name)
+cold_rows_retain_version_for(Oid target, const LakeSnapshot *version, const char *name, int64 ms)
 {
 	const LakeRelation *relation;
+	const SnapshotRef *old;
 	HistoryChange tag = {
 		.kind = HISTORY_SET_REF, .ref = name, .is_tag = true, .snapshot_id = version->id,
 		.seen_id = -1, .max_snapshot_age_ms = -1, .min_snapshots_to_keep = -1
 	};
 
 	/* Add the age of the snapshot, from which that of a tag is counted. */
-	tag.max_ref_age_ms = RECOVERY_MS + Max(lake_now_ms() - Max(version->timestamp_ms, 0), 0);
+	tag.max_ref_age_ms = ms + Max(lake_now_ms() - Max(version->timestamp_ms, 0), 0);
 	ddl_push_snapshot();
 	relation = history_open(target, InvalidOid);
-	if (table_find_ref(lake_current_arena(), relation->table, name) != NULL)
-		tag.seen_id = version->id;
+	if ((old = table_find_ref(lake_current_arena(), relation->table, name)) != NULL)
+		tag.seen_id = old->snapshot_id;
 	(void) history_change_add(relation, &tag, NULL);
 	PopActiveSnapshot();
+}
+
+void
+cold_rows_retain_version(Oid target, const LakeSnapshot *version, const char *name)
+{
+	cold_rows_retain_version_for(target, version, name, RECOVERY_MS);
 }
 
 /* The arguments and the result of mirror_run_query() */
@@ -261,7 +269,8 @@ cold_rows_check_change(const Mirror *mirror, const List *updated)
 	foreach_oid(relid, mirror_source_tables(mirror->source, RowExclusiveLock))
 	{
 		Relation	rel = table_open(relid, NoLock);
-		const char *obstacle = find_obstacle(mirror, rel, updated);
+		const char *obstacle = kept_history_get(mirror->source) != NULL ?
+			_("The history of its source would miss the change.") : find_obstacle(mirror, rel, updated);
 
 		if (obstacle != NULL)
 			ereport(ERROR,

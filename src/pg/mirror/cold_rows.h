@@ -37,6 +37,10 @@ extern void cold_rows_change(const Mirror *mirror, void (*function) (void *arg),
  */
 extern void cold_rows_retain_version(Oid target, const LakeSnapshot *version, const char *name);
 
+/* Likewise for a number of milliseconds. */
+extern void cold_rows_retain_version_for(Oid target, const LakeSnapshot *version, const char *name,
+										 int64 ms);
+
 /* Like mirror_run_query(), but the foreign table has just the rows of the lake's main branch. */
 extern uint64 cold_rows_query_lake(const Mirror *mirror, Query *query, RowCallback callback,
 								   void *arg);

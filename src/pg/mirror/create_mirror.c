@@ -25,6 +25,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/create_mirror.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
@@ -106,7 +107,7 @@ target_options(Datum options, const char *queue)
 {
 	static const char *const reserved[] = {
 		"mirror", "managed", "primary_key", "schema_changes", "format", "tiering_column",
-		"transparent"
+		"transparent", HISTORY_OPTION
 	};
 	StringInfo	ours = makeStringInfo();
 
@@ -197,7 +198,7 @@ mirror_of_argument(Oid relid)
 	mirror = mirror_get(relid);
 	if (mirror == NULL)
 		mirror = mirror_of_source(relid);
-	if (mirror == NULL)
+	if (mirror == NULL || history_is_log(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
 				errmsg("\"%s\" is not a mirror and has none", get_rel_name(relid)));

@@ -19,6 +19,7 @@
 #include "pg/mirror/catch_up.h"
 #include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/cold_rows.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -54,11 +55,21 @@ is_source(Oid relid)
 	return mirror_of_source(relid) != NULL;
 }
 
-/* For ereport(): says that a source's earlier versions are in its mirror. */
+static bool
+has_history(Oid relid)
+{
+	const Mirror *mirror = mirror_of_source(relid);
+
+	return mirror != NULL && foreign_table_has_option(mirror->target, HISTORY_OPTION);
+}
+
+/* For ereport(): says how to get at the earlier versions of a source. */
 static int
 history_hint(Oid source)
 {
-	return errhint("Its mirror %s has its earlier versions.  To undo a change, see \"Repair a mistake in the source\" in the manual (doc/mirrors.md).",
+	if (kept_history_get(source) != NULL)
+		return errhint("The history of an ordinary table has only times and transactions.  See lake.transactions().");
+	return errhint("Call lake.keep_history() to give it a history.  Until then, its mirror %s has the versions of its refreshes.",
 				   ddl_quoted_name(mirror_of_source(source)->target));
 }
 
@@ -139,6 +150,35 @@ unique_keys(Oid relid)
 	return mirror == NULL ? NIL : mirror_unique_keys(mirror->source);
 }
 
+static List *
+key_of(Oid relid)
+{
+	const Mirror *mirror = mirror_get(relid);
+	List	   *names = NIL;
+
+	if (mirror == NULL || !mirror->has_key || !relation_exists(mirror->queue))
+		return NIL;
+	foreach_node(String, name, mirror_columns(mirror->queue))
+		names = lappend(names, strVal(name));
+	return names;
+}
+
+/* The entries of a history that has ended stay in a shared log until the next refresh. */
+static bool
+is_in_history(Oid relid)
+{
+	const Mirror *mirror = mirror_get(relid);
+
+	if (mirror == NULL || !OidIsValid(mirror->source))
+		return false;
+	foreach_ptr(const HistoryProgress, progress, history_progress_list(InvalidOid, NULL))
+	{
+		if (progress->source == mirror->source)
+			return true;
+	}
+	return kept_history_get(mirror->source) != NULL;
+}
+
 /* Raises 55000 if a command sets, changes or removes an option that a mirror relies on. */
 static void
 check_label(const TableChange *change, const char *option, const char *hint)
@@ -149,6 +189,29 @@ check_label(const TableChange *change, const char *option, const char *hint)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot change option \"%s\" of foreign table \"%s\"", option, change->name),
 				errhint("%s", hint));
+}
+
+[[noreturn]] static void
+reject_log_change(const char *name)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change \"%s\" because it holds the history of ordinary tables", name),
+			errhint("Use lake.keep_history() on those tables."));
+}
+
+/* Does a statement change more than the name, the schema or the owner of a log that is in use? */
+static bool
+alters_used_log(const TableChange *change, const Node *statement)
+{
+	bool		alters = IsA(statement, RenameStmt) && ((const RenameStmt *) statement)->subname != NULL;
+
+	if (IsA(statement, AlterTableStmt))
+	{
+		foreach_node(AlterTableCmd, subcommand, ((const AlterTableStmt *) statement)->cmds)
+			alters |= subcommand->subtype != AT_ChangeOwner;
+	}
+	return alters && history_is_log(change->relid) && kept_history_list(change->relid) != NIL;
 }
 
 /*
@@ -174,6 +237,9 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 	check_label(change, "mirror", _("Use lake.mirror() or lake.drop_mirror()."));
 	check_label(change, "tiering_column", _("Use lake.set_tiering()."));
 	check_label(change, "transparent", _("Use lake.set_tiering()."));
+	check_label(change, HISTORY_OPTION, _("Use lake.keep_history()."));
+	if (alters_used_log(change, statement))
+		reject_log_change(change->name);
 	if (is_guarded)
 	{
 		if (ddl_get_option(change->before.options, "managed") != NULL)
@@ -257,6 +323,9 @@ check_change(const LakeRelation *relation, bool is_dml)
 		privilege_check_rows(relation->relid, InvalidOid);
 	if (mirror == NULL)
 		return;
+	if (history_is_log(relation->relid) && mirror_writer_of(relation->relid) == NULL &&
+		!(is_dml && session_restores_dump()))
+		reject_log_change(relation->name);
 	if (mirror->phase == MIRROR_DETACHED)
 	{
 		privilege_check_rows(relation->relid, InvalidOid);
@@ -382,8 +451,11 @@ load_row(const Inserter *inserter, TupleTableSlot *row)
 		(phase != MIRROR_DETACHED && !may_load(mirror, inserter->relation)))
 		reject_change(inserter->relation);
 
-	/* Skip the row.  The first refresh would replace it with the source's. */
-	if (phase == MIRROR_PLAIN)
+	/*
+	 * Skip the row.  The first refresh would replace it with the source's,
+	 * and a restored history begins again.
+	 */
+	if (phase == MIRROR_PLAIN || history_is_log(inserter->relid))
 		return false;
 	if (phase != MIRROR_DETACHED)
 		mirror_detach(mirror, _("Its hot and cold rows are being loaded together."));
@@ -525,6 +597,8 @@ mirror_hooks_install(void)
 	static const ReplicaTableHooks table = {
 		.is_replica = is_mirror,
 		.is_source = is_source,
+		.is_log = history_is_log,
+		.has_history = has_history,
 		.history_hint = history_hint,
 		.source = source_of,
 		.has_own_rows = is_tiered,
@@ -532,6 +606,8 @@ mirror_hooks_install(void)
 		.report_time = refresh_time_report,
 		.default_properties = default_properties,
 		.unique_keys = unique_keys,
+		.key = key_of,
+		.is_in_history = is_in_history,
 		.check_alter = check_alter
 	};
 	static const ReplicaWriteHooks write = {

@@ -39,6 +39,7 @@
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -619,6 +620,7 @@ mirror_detach(Mirror *mirror, const char *reason)
 {
 	mirror_check_not_nested();
 	mirror_lock_definition(mirror);
+	history_detach(mirror);
 	drop_queue(mirror->queue);
 	if (relation_exists(mirror->source))
 		CacheInvalidateRelcacheByRelid(mirror->source);
@@ -697,6 +699,7 @@ mirror_drop_objects(Oid target)
 		return;
 	if (relation_exists(mirror->source))
 		mirror_drop_triggers(mirror, mirror_source_tables(mirror->source, AccessExclusiveLock));
+	history_end(mirror);
 	drop_queue(mirror->queue);
 	mirror_state_replace(target, NULL, NULL);
 	(void) lake_try(drop_new_columns, mirror);

@@ -1,8 +1,10 @@
 /*
- * lake.mirror_schema(), which runs beside the application that uses the tables.
+ * lake.mirror_schema() and lake.keep_schema_history(), which run beside the application that uses
+ * the tables.
  *
- * Creating a trigger locks a table against writers until the end of the transaction.  A call that
- * waited for each table in turn would deadlock with transactions that write in another order.
+ * Creating a trigger locks a table against writers until the end of the transaction, and so does
+ * starting a history.  A call that waited for each table in turn would deadlock with transactions
+ * that write in another order.
  *
  * 1. A call waits for at most one table, for a limited time, and before it has locked any other.
  * It takes the other tables only if they are free, and leaves the rest for another call.
@@ -29,7 +31,10 @@
 #include "utils/tuplestore.h"
 
 #include "pg/catalog/upload_batch.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
 #include "pg/mirror/create_mirror.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
@@ -40,6 +45,7 @@
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_schema);
+PG_FUNCTION_INFO_V1(lakefdw_keep_schema_history);
 
 /* The longest wait for a busy table, and the delay of others that ends a call */
 #define MAX_STALL_MS		500
@@ -53,18 +59,37 @@ PG_FUNCTION_INFO_V1(lakefdw_mirror_schema);
 /* The most metadata files that are left for COMMIT to upload, while the sources are locked */
 #define MAX_PENDING_UPLOADS 16
 
+struct Candidate;
+
+/* What a call does to each table */
+typedef struct SchemaTask
+{
+	const char *activity;		/* precedes the name in an error */
+
+	/* Is there nothing to do for a table?  Needs no lock, and gives no warning. */
+	bool		(*is_done) (const struct Candidate *table);
+
+	/* Can it be done to a table that is locked for reading?  Warns if not. */
+	bool		(*is_possible) (const struct Candidate *table);
+
+	/* Does it, and returns the relation to report. */
+	Oid			(*run) (const struct Candidate *table);
+} SchemaTask;
+
 typedef struct SchemaCall
 {
+	const SchemaTask *task;
 	Oid			schema;
 	Oid			target_schema;
 	const char *server;
 	Datum		options;
+	const Interval *period;		/* of a history, instead of the last three */
 	ReturnSetInfo *result;
-	int			created;		/* the number of new mirrors */
+	int			created;		/* the number of tables done */
 	long		attempt_ms;		/* the longest attempt so far, with its wait */
 } SchemaCall;
 
-/* A table of the schema that has no mirror */
+/* A table of the schema for which the task remains to be done */
 typedef struct Candidate
 {
 	SchemaCall *call;
@@ -72,8 +97,8 @@ typedef struct Candidate
 	const char *name;
 	Oid			busy;			/* it or a partition that we could not lock */
 	bool		waits;			/* may the next attempt wait for "busy"? */
-	bool		is_settled;		/* does it have a mirror, or need none? */
-	Oid			target;			/* its new mirror */
+	bool		is_settled;		/* is the task done, or impossible? */
+	Oid			target;			/* the result of the task */
 } Candidate;
 
 /* ---- locks ---- */
@@ -176,6 +201,8 @@ static void
 warn_skipped(const Candidate *table, const char *obstacle, const char *hint)
 {
 	ereport(WARNING,
+			table->call->period != NULL ?
+			errmsg("skipping table \"%s\", which cannot have a history", table->name) :
 			errmsg("skipping table \"%s\", which cannot be mirrored", table->name),
 			errdetail_internal("%s", obstacle),
 			hint != NULL ? errhint("%s", hint) : 0);
@@ -205,13 +232,71 @@ is_name_taken(const Candidate *table)
 	return true;
 }
 
-/* Locks a table for reading, and returns whether it needs a mirror and can have one. */
 static bool
-needs_mirror(Candidate *table)
+has_mirror(const Candidate *table)
+{
+	return mirror_of_source(table->source) != NULL;
+}
+
+static bool
+can_be_mirrored(const Candidate *table)
 {
 	const char *obstacle;
 
-	if (!relation_exists(table->source) || mirror_of_source(table->source) != NULL)
+	if (is_name_taken(table))
+		return false;
+	if ((obstacle = mirror_find_obstacle(table->source)) != NULL)
+		warn_skipped(table, obstacle, NULL);
+	return obstacle == NULL;
+}
+
+static Oid
+create_mirror(const Candidate *table)
+{
+	const SchemaCall *call = table->call;
+
+	return mirror_create(table->source, call->server, call->options, call->target_schema, NULL);
+}
+
+static bool
+has_period(const Candidate *table)
+{
+	const Mirror *mirror = mirror_of_source(table->source);
+	const KeptHistory *history = kept_history_get(table->source);
+
+	if (history_period_is_zero(table->call->period))
+		return mirror == NULL || history_wanted_period(mirror) == NULL;
+	return history != NULL && history_restart_reason(mirror, history) == 0 &&
+		memcmp(&history->period, table->call->period, sizeof(Interval)) == 0;
+}
+
+static bool
+can_have_history(const Candidate *table)
+{
+	const Mirror *mirror = mirror_of_source(table->source);
+	const char *obstacle = mirror == NULL ? _("It has no mirror.") :
+		history_period_is_zero(table->call->period) ? NULL : history_find_obstacle(mirror);
+
+	if (obstacle != NULL)
+		warn_skipped(table, obstacle, mirror == NULL ? _("Call lake.mirror_schema() first.") : NULL);
+	return obstacle == NULL;
+}
+
+static Oid
+keep_history(const Candidate *table)
+{
+	const Mirror *mirror = mirror_of_argument(table->source);
+
+	mirror_lock_own_table(mirror->target, ShareUpdateExclusiveLock);
+	history_keep(mirror_of_target(mirror->target), table->call->period);
+	return table->source;
+}
+
+/* Locks a table for reading, and returns whether its task remains and can be done. */
+static bool
+needs_task(Candidate *table)
+{
+	if (!relation_exists(table->source) || table->call->task->is_done(table))
 		return false;
 	if (!privilege_is_owner(table->source, GetUserId()))
 	{
@@ -221,11 +306,8 @@ needs_mirror(Candidate *table)
 	lock_without_waiting(table, table->source, AccessShareLock);
 
 	/* It can have been dropped or moved since it was listed. */
-	if (get_rel_namespace(table->source) != table->call->schema || is_name_taken(table))
-		return false;
-	if ((obstacle = mirror_find_obstacle(table->source)) != NULL)
-		warn_skipped(table, obstacle, NULL);
-	return obstacle == NULL;
+	return get_rel_namespace(table->source) == table->call->schema &&
+		table->call->task->is_possible(table);
 }
 
 /* lake_try callback: settles a Candidate, or else locks it against writers. */
@@ -234,23 +316,25 @@ lock_candidate(void *arg)
 {
 	Candidate  *table = arg;
 
-	table->is_settled = !needs_mirror(table);
+	table->is_settled = !needs_task(table);
 	if (table->is_settled)
 		return;
 	lock_without_waiting(table, table->source, ShareRowExclusiveLock);
 
-	/* Until now, another call could give it a mirror. */
-	table->is_settled = mirror_of_source(table->source) != NULL;
+	/* Until now, another call could do the same. */
+	table->is_settled = table->call->task->is_done(table);
 }
 
-/* Error context callback; name is that of the source. */
+/* Error context callback; arg is the Candidate. */
 static void
-report_source(void *name)
+report_source(void *arg)
 {
-	errcontext("mirroring table \"%s\"", (const char *) name);
+	const Candidate *table = arg;
+
+	errcontext("%s \"%s\"", _(table->call->task->activity), table->name);
 }
 
-/* lake_try callback: settles a Candidate, and creates its mirror if it can have one. */
+/* lake_try callback: settles a Candidate, and does its task if it can. */
 static void
 mirror_candidate(void *arg)
 {
@@ -259,7 +343,7 @@ mirror_candidate(void *arg)
 	ErrorContextCallback context = {
 		.previous = error_context_stack,
 		.callback = report_source,
-		.arg = unconstify(char *, table->name)
+		.arg = table
 	};
 	int			nest_level = NewGUCNestLevel();
 
@@ -276,8 +360,7 @@ mirror_candidate(void *arg)
 	if (!table->is_settled)
 	{
 		error_context_stack = &context;
-		table->target = mirror_create(table->source, call->server, call->options,
-									  call->target_schema, NULL);
+		table->target = call->task->run(table);
 		error_context_stack = context.previous;
 		table->is_settled = true;
 	}
@@ -418,6 +501,24 @@ report_candidates(const SchemaCall *call, const List *candidates)
 				errhint("Commit, and repeat the call in a transaction of its own."));
 }
 
+/* Does the task for as many tables of the schema in the first argument as possible. */
+static void
+run_call(SchemaCall *call, FunctionCallInfo fcinfo)
+{
+	List	   *candidates;
+
+	call->schema = PG_GETARG_OID(0);
+	call->result = (ReturnSetInfo *) fcinfo->resultinfo;
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	candidates = find_candidates(call);
+	wait_for_one(candidates);
+	take_free_tables(call, candidates);
+
+	/* A brief lock, such as autovacuum's on a small table, has gone by now. */
+	take_free_tables(call, candidates);
+	report_candidates(call, candidates);
+}
+
 /*
  * Mirrors the tables of a schema that have no mirror yet, and returns the new foreign tables.
  * A fourth argument, if there is one, is the schema for those.
@@ -425,24 +526,33 @@ report_candidates(const SchemaCall *call, const List *candidates)
 Datum
 lakefdw_mirror_schema(PG_FUNCTION_ARGS)
 {
-	SchemaCall	call = {.server = mirror_check_call(fcinfo, "lake.mirror_schema()")};
-	List	   *candidates;
+	static const SchemaTask task = {"mirroring table", has_mirror, can_be_mirrored, create_mirror};
+	SchemaCall	call = {&task, .server = mirror_check_call(fcinfo, "lake.mirror_schema()")};
 
-	call.schema = PG_GETARG_OID(0);
 	call.options = PG_GETARG_DATUM(2);
-	call.target_schema = PG_NARGS() > 3 && !PG_ARGISNULL(3) ? PG_GETARG_OID(3) : call.schema;
-	call.result = (ReturnSetInfo *) fcinfo->resultinfo;
+	call.target_schema = PG_GETARG_OID(PG_NARGS() > 3 && !PG_ARGISNULL(3) ? 3 : 0);
 	if (mirror_has_option(call.options, "table") || mirror_has_option(call.options, "location"))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("options \"table\" and \"location\" cannot be set for a whole schema"));
-	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
-	candidates = find_candidates(&call);
-	wait_for_one(candidates);
-	take_free_tables(&call, candidates);
+	run_call(&call, fcinfo);
+	return (Datum) 0;
+}
 
-	/* A brief lock, such as autovacuum's on a small table, has gone by now. */
-	take_free_tables(&call, candidates);
-	report_candidates(&call, candidates);
+/* Sets the period of the histories of a schema's mirrored tables, and returns those that change. */
+Datum
+lakefdw_keep_schema_history(PG_FUNCTION_ARGS)
+{
+	static const SchemaTask task = {
+		"keeping the history of table", has_period, can_have_history, keep_history
+	};
+	SchemaCall	call = {&task};
+
+	change_check_command("lake.keep_schema_history()");
+	arguments_require(fcinfo, 2);
+	schema_check_usage(PG_GETARG_OID(0));
+	call.period = PG_GETARG_INTERVAL_P(1);
+	(void) history_period_is_zero(call.period);
+	run_call(&call, fcinfo);
 	return (Datum) 0;
 }

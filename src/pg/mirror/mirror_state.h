@@ -18,6 +18,7 @@
 typedef enum StaleKind
 {
 	MIRROR_NO_ROWS = 'n',		/* a refresh is needed all the same */
+	MIRROR_KEPT_VERSION = 'v',	/* likewise, to tag the version for a history */
 	MIRROR_BOUNDED_ROWS = 'b',	/* those of a partition */
 	MIRROR_SHORT_KEYS = 'k',	/* those queued without the tiering column */
 	MIRROR_ALL_ROWS = 'a'

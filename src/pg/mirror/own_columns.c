@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_inherits.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
@@ -15,6 +16,7 @@
 #include "pg/ddl/table/ddl_bind.h"
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/cold_rows.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/own_columns.h"
@@ -152,6 +154,10 @@ own_columns_alter(const TableChange *change, bool adds_constraints)
 	mirror = mirror_of_target(change->relid);
 	mirror_state_mark_stale(mirror->target,
 							mirror_has_cold_rows(mirror) ? MIRROR_NO_ROWS : MIRROR_ALL_ROWS, true);
+
+	/* The triggers must learn which columns they may log. */
+	CacheInvalidateRelcacheByRelid(mirror->source);
+	transaction_log_obstacle(mirror->source, OBSTACLE_MIRROR_COLUMNS);
 	if (!mirror->has_key && mirror->tiering_column == NULL)
 	{
 		(void) mirror_source_tables(mirror->source, AccessExclusiveLock);

@@ -29,6 +29,8 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/evolve.h"
+#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
@@ -39,6 +41,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
@@ -58,6 +61,7 @@ typedef struct Refresh
 	bool		copies_all;		/* copy even the rows that are not stale? */
 	bool		is_embedded;	/* will the transaction do more with the
 								 * mirror? */
+	const LakeSnapshot *previous;	/* the version of the state, or NULL */
 	MirrorWriter writer;
 	RefreshResult result;
 } Refresh;
@@ -157,6 +161,10 @@ restore_version(Refresh *refresh)
 	refresh->writer.number = version.last_refresh + 1;
 	refresh->writer.base_id = head;
 	cold_rows_keep_changes(mirror, version.match);
+	if (version.match == VERSION_MATCHES)
+		refresh->previous = version.snapshot;
+	else if (refresh->boundary.value != DT_NOBEGIN)
+		transaction_log_obstacle(mirror->source, OBSTACLE_OTHER_ENGINE);
 
 	/*
 	 * A branch cannot return to the empty table.  Nor do we roll back the
@@ -350,6 +358,18 @@ resume_tiering(Mirror mirror)
 	mirror_state_set_tiering(mirror.target, &(TieringState) {.boundary = DT_NOBEGIN});
 }
 
+/* Tags the version that the refresh replaces, if a command has left its rows to the history. */
+static void
+retain_for_history(const Refresh *refresh)
+{
+	bool		is_needed = false;
+
+	foreach_ptr(const StaleRows, rows, refresh->state.stale)
+		is_needed |= rows->kind == MIRROR_KEPT_VERSION;
+	if (is_needed)
+		history_retain_version(refresh->mirror, refresh->previous, refresh->state.refresh);
+}
+
 /*
  * Carries out the Refresh arg, whose writer is in effect and whose snapshot is active.  README.md
  * describes the steps.
@@ -386,6 +406,7 @@ run_refresh(void *arg)
 	else
 		summarize_queued_rows(mirror, &refresh->boundary);
 	refresh->result.renewed_entries = mirror_queue_clear(mirror, refresh->snapshot);
+	retain_for_history(refresh);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;
 	refresh->state.is_copied = true;

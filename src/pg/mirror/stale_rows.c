@@ -14,6 +14,7 @@
 #include "storage/bufmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
+#include "utils/partcache.h"
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/stale_rows.h"
@@ -138,6 +139,26 @@ partition_bounds(Oid source, Oid relid)
 	return bounds->len == 0 ? NULL : cstring_to_text_with_len(bounds->data, bounds->len);
 }
 
+bool
+stale_exact_bounds(const Mirror *mirror, Oid relid, bytea **bounds)
+{
+	bool		is_exact = true;
+
+	for (Oid table = relid; table != mirror->source;)
+	{
+		Relation	parent;
+
+		table = get_partition_parent(table, true);
+		parent = table_open(table, AccessShareLock);
+		is_exact &= RelationGetPartitionKey(parent)->partnatts == 1 &&
+			RelationGetPartitionKey(parent)->strategy != PARTITION_STRATEGY_HASH &&
+			mirror_partition_column(table) != NULL;
+		table_close(parent, NoLock);
+	}
+	*bounds = partition_bounds(mirror->source, relid);
+	return is_exact;
+}
+
 /*
  * Marks the rows within the table's bounds, or all rows if the bounds say nothing.  Any page counts
  * as rows, because older snapshots may see dead ones.
@@ -160,12 +181,8 @@ stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
 		mirror_state_mark_bounds(mirror->target, bounds);
 }
 
-/*
- * Returns the condition on the alias s that recorded bounds stand for.  Returns NULL if the mirror
- * omits one of their columns, or that has been dropped or retyped since they were recorded.
- */
-static char *
-bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds)
+char *
+stale_bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds)
 {
 	StringInfo	sql = makeStringInfo();
 
@@ -210,7 +227,7 @@ const char *
 stale_partition_sql(QueryScope *scope, const Mirror *mirror, Oid relid)
 {
 	bytea	   *bounds = partition_bounds(mirror->source, relid);
-	const char *sql = bounds == NULL ? NULL : bounds_sql(scope, mirror, bounds);
+	const char *sql = bounds == NULL ? NULL : stale_bounds_sql(scope, mirror, bounds);
 
 	return sql != NULL ? sql : "true";
 }
@@ -248,18 +265,18 @@ stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state
 	 */
 	foreach_ptr(const StaleRows, rows, state->stale)
 	{
-		if (rows->kind != MIRROR_NO_ROWS && rows->kind != MIRROR_BOUNDED_ROWS &&
-			rows->kind != MIRROR_SHORT_KEYS)
+		if (rows->kind != MIRROR_NO_ROWS && rows->kind != MIRROR_KEPT_VERSION &&
+			rows->kind != MIRROR_BOUNDED_ROWS && rows->kind != MIRROR_SHORT_KEYS)
 			return "true";
 	}
 	foreach_ptr(const StaleRows, rows, state->stale)
 	{
 		const char *term = NULL;
 
-		if (rows->kind == MIRROR_NO_ROWS)
+		if (rows->kind == MIRROR_NO_ROWS || rows->kind == MIRROR_KEPT_VERSION)
 			continue;
 		if (rows->kind == MIRROR_BOUNDED_ROWS && rows->bounds != NULL)
-			term = bounds_sql(scope, mirror, rows->bounds);
+			term = stale_bounds_sql(scope, mirror, rows->bounds);
 		if (rows->kind == MIRROR_SHORT_KEYS)
 			term = short_keys_sql(scope, mirror);
 		if (term == NULL)

@@ -26,4 +26,16 @@ extern const char *stale_rows_sql(QueryScope *scope, const Mirror *mirror,
  */
 extern const char *stale_partition_sql(QueryScope *scope, const Mirror *mirror, Oid relid);
 
+/*
+ * Sets *bounds to the palloc'd bounds that stale_mark_partition() would record, or to NULL for all
+ * rows.  Returns whether they select just the rows of the table.
+ */
+extern bool stale_exact_bounds(const Mirror *mirror, Oid relid, bytea **bounds);
+
+/*
+ * Returns the condition on the alias s that recorded bounds stand for.  Returns NULL if the mirror
+ * omits one of their columns, or that has been dropped or retyped since they were recorded.
+ */
+extern char *stale_bounds_sql(QueryScope *scope, const Mirror *mirror, bytea *bounds);
+
 #endif							/* LAKE_STALE_ROWS_H */

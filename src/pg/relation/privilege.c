@@ -107,6 +107,10 @@ privilege_hides_rows(Oid relid, Oid role)
 {
 	Oid			source = privilege_protected_source(relid);
 
+	/* A log has deleted rows of tables whose policies can cover their owner. */
+	if (OidIsValid(source) && source == relid && replica_table.is_log(relid))
+		return !superuser_arg(OidIsValid(role) ? role : GetUserId()) || !superuser_arg(GetOuterUserId());
+
 	/*
 	 * The owner of a schema or type must not lift the policies by dropping
 	 * the source.  With FORCE, they also covered the owner's views and
@@ -126,6 +130,12 @@ privilege_check_rows(Oid relid, Oid role)
 	if (!privilege_hides_rows(relid, role))
 		return;
 	source = privilege_protected_source(relid);
+	if (replica_table.is_log(relid))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for table %s", get_rel_name(relid)),
+				errdetail("It holds the history of ordinary tables."),
+				errhint("Their owner can read that with lake.transactions() and lake.changes()."));
 	if (source == relid)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

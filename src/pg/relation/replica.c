@@ -7,9 +7,18 @@
 
 #include "pg/relation/replica.h"
 
+SourceHistoryHooks source_history;
 ReplicaTableHooks replica_table;
 ReplicaWriteHooks replica_write;
 ReplicaScanHooks replica_scan;
+
+Oid
+replica_source_with_history(Oid row_type)
+{
+	Oid			relid = get_typ_typrelid(row_type);
+
+	return OidIsValid(relid) && replica_table.has_history(relid) ? relid : InvalidOid;
+}
 
 void
 replica_reject_source(Oid relid)

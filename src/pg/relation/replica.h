@@ -26,6 +26,18 @@ typedef struct ReplicaTableHooks
 	bool		(*is_replica) (Oid relid);
 	bool		(*is_source) (Oid relid);
 
+	/* Has the history of a source been asked for? */
+	bool		(*has_history) (Oid relid);
+
+	/*
+	 * Is it the lake table with such histories?  That counts as a replica
+	 * whose source is gone.
+	 */
+	bool		(*is_log) (Oid relid);
+
+	/* Can such a table have old values of a replica's source? */
+	bool		(*is_in_history) (Oid relid);
+
 	/* For ereport(): says where the history of a source is. */
 	int			(*history_hint) (Oid source);
 
@@ -57,6 +69,9 @@ typedef struct ReplicaTableHooks
 
 	/* Returns the source's keys for write_keys.h, as lists of column names. */
 	List	   *(*unique_keys) (Oid relid);
+
+	/* Returns the names of the columns that identify its rows, or NIL. */
+	List	   *(*key) (Oid relid);
 
 	/*
 	 * Raises 55000 for a forbidden change of any lake foreign table.  Returns
@@ -149,6 +164,20 @@ typedef struct ReplicaScanHooks
 	void		(*end) (struct LakeScan *scan);
 } ReplicaScanHooks;
 
+/* lake.at() and lake.changes() for a source that has a history */
+typedef struct SourceHistoryHooks
+{
+	/*
+	 * Turns an entry with a call of lake.at() into a subquery, unless its
+	 * arguments need the function to be called.
+	 */
+	void		(*convert_at) (RangeTblEntry *rte, const FuncExpr *call);
+
+	/* Implements lake.changes(). */
+	void		(*list_changes) (FunctionCallInfo fcinfo, Oid source);
+} SourceHistoryHooks;
+
+extern SourceHistoryHooks source_history;
 extern ReplicaTableHooks replica_table;
 extern ReplicaWriteHooks replica_write;
 extern ReplicaScanHooks replica_scan;
@@ -171,6 +200,9 @@ replica_is_read_for_source(const RangeTblEntry *rte)
 		strcmp(rte->enrname, REPLICA_COLD_ROWS) == 0 ||
 		strcmp(rte->enrname, REPLICA_ALL_ROWS) == 0;
 }
+
+/* Returns the table with a row type if that is a source with a history, or else InvalidOid. */
+extern Oid	replica_source_with_history(Oid row_type);
 
 /* Raises 42809 if a locked table that should be a lake table is the source of a replica. */
 extern void replica_reject_source(Oid relid);

@@ -16,6 +16,28 @@
 /* PostgreSQL 19 checks most references of a foreign key without planning a query. */
 #define COMPAT_CHECKS_REFERENCES_BY_QUERY (PG_VERSION_NUM < 190000)
 
+/* Returns the OID of the table of a PgStat_TableXactStatus. */
+#if PG_VERSION_NUM >= 160000
+#define compat_counted_table(status) ((status)->parent->id)
+#else
+#define compat_counted_table(status) ((status)->parent->t_id)
+#endif
+
+/* Returns, for each column of the second descriptor, its number in the first. */
+#if PG_VERSION_NUM >= 160000
+#define compat_map_by_name(first, second) build_attrmap_by_name(first, second, false)
+#else
+#define compat_map_by_name build_attrmap_by_name
+#endif
+
+/* Would a row violate none of the listed indexes?  If it would, sets *other to the other row. */
+#if PG_VERSION_NUM >= 180000
+#define compat_fits_indexes(table, row, estate, other, indexes) \
+	ExecCheckIndexConstraints(table, row, estate, other, &(ItemPointerData) {0}, indexes)
+#else
+#define compat_fits_indexes ExecCheckIndexConstraints
+#endif
+
 /* The parameters of ExecutorCheckPerms_hook */
 #if PG_VERSION_NUM >= 160000
 #define COMPAT_CHECK_PERMS_PARAMETERS List *range_table, List *permissions, bool reports
@@ -35,6 +57,22 @@
 #define compat_begin_index_scan(rel, index, snapshot, keys) \
 	index_beginscan(rel, index, snapshot, keys, 0)
 #endif
+
+/* Like compat_try_delete() for a row that moves, but waits for other transactions' locks. */
+static inline bool
+compat_delete_moved_row(Relation rel, ItemPointer tid, Snapshot snapshot)
+{
+	CommandId	command = GetCurrentCommandId(true);
+	TM_FailureData failure;
+
+#if PG_VERSION_NUM >= 190000
+	return table_tuple_delete(rel, tid, command, TABLE_DELETE_CHANGING_PARTITION, snapshot,
+							  InvalidSnapshot, true, &failure) == TM_Ok;
+#else
+	return table_tuple_delete(rel, tid, command, snapshot, InvalidSnapshot, true, &failure,
+							  true) == TM_Ok;
+#endif
+}
 
 /* Indexes a new row.  Returns the OIDs of the deferrable unique indexes that it may violate. */
 static inline List *

@@ -334,3 +334,14 @@ schema_lock_relations(Oid schema, LOCKMODE mode)
 	}
 	return locked;
 }
+
+void
+schema_check_usage(Oid schema)
+{
+	if (get_namespace_name(schema) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_SCHEMA),
+				errmsg("schema with OID %u does not exist", schema));
+	if (compat_namespace_aclcheck(schema, GetUserId(), ACL_USAGE) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(schema));
+}

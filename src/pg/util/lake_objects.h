@@ -68,4 +68,7 @@ extern bool server_is_selected(const char *requested, const char *name);
  */
 extern List *schema_lock_relations(Oid schema, LOCKMODE mode);
 
+/* Throws 3F000 if a schema does not exist, and 42501 unless the current user has USAGE on it. */
+extern void schema_check_usage(Oid schema);
+
 #endif							/* LAKE_LAKE_OBJECTS_H */

@@ -11,6 +11,7 @@
 #include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
 #include "pg/executor/changelog/changelog_parts.h"
@@ -19,6 +20,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -139,9 +141,27 @@ named_identifiers(const LakeRelation *relation, ArrayType *names)
 	return fields;
 }
 
+/* Returns the field IDs of a replica's key, or NIL unless the version has all of them. */
+static List *
+replica_identifiers(const LakeRelation *relation)
+{
+	List	   *names = replica_table.key(relation->relid);
+	List	   *fields = NIL;
+
+	foreach_ptr(const char, name, names)
+	{
+		const LakeField *field = relation->columns[get_attnum(relation->relid, name) - 1].field;
+
+		if (field == NULL)
+			return NIL;
+		fields = lappend_int(fields, field->id);
+	}
+	return fields;
+}
+
 /*
- * Returns the schema's identifier field IDs, or NIL unless the foreign table
- * declares all of those fields.
+ * Returns the field IDs of a replica's key, or else the schema's identifier field IDs.  Returns NIL
+ * unless the foreign table declares all of those fields.
  */
 static List *
 schema_identifiers(const LakeRelation *relation)
@@ -149,6 +169,8 @@ schema_identifiers(const LakeRelation *relation)
 	const LakeSchema *schema = relation->schema;
 	List	   *fields = NIL;
 
+	if (relation->is_replica && replica_table.key(relation->relid) != NIL)
+		return replica_identifiers(relation);
 	for (int i = 0; i < schema->identifier_count; i++)
 	{
 		for (int j = 0; j < relation->column_count; j++)

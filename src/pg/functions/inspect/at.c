@@ -15,6 +15,7 @@
 #include "pg/functions/inspect/planned_call.h"
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/replica.h"
 #include "table/format.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_at);
@@ -86,7 +87,8 @@ lakefdw_at(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("lake.at cannot be called here"));
 	argument = selector_argument(fcinfo);
-	(void) time_travel_relation(row_type, "lake.at");
+	if (!OidIsValid(replica_source_with_history(row_type)))
+		(void) time_travel_relation(row_type, "lake.at");
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	sql = make_query(result->setDesc, time_travel_name(selectors[argument - 1].kind));
 	planned_call_add(&scope, fcinfo, 0, row_type);

@@ -25,6 +25,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
@@ -34,7 +35,7 @@ PG_FUNCTION_INFO_V1(lakefdw_changes);
 PG_FUNCTION_INFO_V1(lakefdw_change_parts);
 PG_FUNCTION_INFO_V1(lakefdw_create_changelog_view);
 
-/* Execute lake.changes() in a target list; see planned_call.c. */
+/* Execute lake.changes() in a target list (see planned_call.c), or for an ordinary table. */
 Datum
 lakefdw_changes(PG_FUNCTION_ARGS)
 {
@@ -48,6 +49,11 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("lake.changes cannot be called here"));
+	if (OidIsValid(replica_source_with_history(types[0])))
+	{
+		source_history.list_changes(fcinfo, get_typ_typrelid(types[0]));
+		return (Datum) 0;
+	}
 	(void) time_travel_relation(types[0], "lake.changes");
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(types); i++)

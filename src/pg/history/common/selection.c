@@ -73,9 +73,8 @@ get_argument(FunctionCallInfo fcinfo, const char *name)
 			errhint("Omit an argument that is not meant to restrict the selection."));
 }
 
-/* Returns a selection with the arguments since, until and committed_by, but without ids. */
-static CommitSelection
-get_filter(FunctionCallInfo fcinfo)
+CommitSelection
+selection_filter(FunctionCallInfo fcinfo)
 {
 	CommitSelection selection = {.since = DatumGetTimestampTz(get_argument(fcinfo, "since"))};
 	const char *role = TextDatumGetCString(get_argument(fcinfo, "committed_by"));
@@ -90,7 +89,7 @@ get_filter(FunctionCallInfo fcinfo)
 bool
 selection_has_filter(FunctionCallInfo fcinfo)
 {
-	CommitSelection selection = get_filter(fcinfo);
+	CommitSelection selection = selection_filter(fcinfo);
 
 	return selection.is_by_time || selection.role != NULL;
 }
@@ -125,7 +124,7 @@ CommitSelection
 selection_from_arguments(FunctionCallInfo fcinfo, const LakeRelation *relation,
 						 const char *first_name)
 {
-	CommitSelection selection = get_filter(fcinfo);
+	CommitSelection selection = selection_filter(fcinfo);
 	LakeSelector first;
 	LakeSelector last;
 	int			named = version_from_arguments(fcinfo, NULL, &first);
@@ -525,6 +524,23 @@ selection_cancels_out(const RevertPath *path, CommitSpan span)
 	return true;
 }
 
+/* Selects the commits of selection->parts, which must not end within another engine's commit. */
+static SelectedCommits
+select_parts(const CommitSelection *selection, const LakeRelation *relation, const RevertPath *path)
+{
+	bool	   *marks = palloc0_array(bool, path->count + 1);
+
+	for (int n = 0; n < selection->parts.count; n++)
+	{
+		CommitSelection part = {.ids = selection->parts.items[n]};
+		CommitSpan	span = revert_path_span(path, whole_commits_to_revert(&part, relation, path));
+
+		for (int i = span.first; i >= 0 && i <= span.last; i++)
+			marks[i] = true;
+	}
+	return select_marked(selection, path, marks);
+}
+
 SelectedCommits
 selection_for_revert(const CommitSelection *selection, const LakeRelation *relation,
 					 const RevertPath *path)
@@ -532,6 +548,8 @@ selection_for_revert(const CommitSelection *selection, const LakeRelation *relat
 	CommitSpan	span;
 	SelectedCommits selected;
 
+	if (selection->parts.count > 0)
+		return select_parts(selection, relation, path);
 	if (!selection->is_by_time)
 		return select_by_id(selection, whole_commits_to_revert(selection, relation, path), path);
 

@@ -14,6 +14,7 @@ typedef struct CommitSelection
 {
 	bool		is_by_time;
 	CommitRange ids;			/* inclusive */
+	CommitRanges parts;			/* if there are any, only these of the ids */
 	bool		names_both_ends;	/* see whole_commits.h */
 	TimestampTz since;			/* exclusive */
 	TimestampTz until;			/* inclusive; may be infinite */
@@ -40,6 +41,9 @@ typedef struct SelectedCommits
 extern CommitSelection selection_from_arguments(FunctionCallInfo fcinfo,
 												const LakeRelation *relation,
 												const char *first_name);
+
+/* Decodes only since, until and committed_by.  Raises 22004 for a NULL. */
+extern CommitSelection selection_filter(FunctionCallInfo fcinfo);
 
 /* Does any of since, until and committed_by differ from its default?  Raises 22004 for a NULL. */
 extern bool selection_has_filter(FunctionCallInfo fcinfo);

@@ -15,6 +15,7 @@
 #include "pg/executor/modify/branch_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/common/local_undo.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_ids.h"
 #include "pg/history/common/whole_commits.h"
@@ -720,12 +721,11 @@ revert_transaction(FunctionCallInfo fcinfo, const RevertRequest *request, Confli
 }
 
 /*
- * lake.revert_snapshot(): undoes the selected commits, and returns a row for each table.  Unlike a
- * rollback, a revert can be rebased on concurrent commits, so it only locks rows, like UPDATE
- * without WHERE.
+ * Undoes the selected commits of a lake table.  Unlike a rollback, a revert can be rebased on
+ * concurrent commits, so it only locks rows, like UPDATE without WHERE.
  */
-Datum
-lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
+static void
+revert_lake_table(FunctionCallInfo fcinfo)
 {
 	LakeRelation *relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER);
 	ConflictAction action = restore_conflict_action(fcinfo, 3, RESOLVE_MATCH);
@@ -753,7 +753,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 	if (cascades && request.selected.runs.count > 0)
 	{
 		revert_transaction(fcinfo, &request, action);
-		return (Datum) 0;
+		return;
 	}
 	outcome = revert_apply(&request, action);
 	outcome_add(fcinfo, &outcome);
@@ -764,5 +764,15 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 		cascade_report_others(relation, request.path);
 	if (outcome.added > 0)
 		sequences_cover_rows(relation->relid, outcome.previous_id);
+}
+
+/* lake.revert_snapshot(): undoes the selected commits, and returns a row for each table. */
+Datum
+lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
+{
+	if (local_undo_applies(fcinfo))
+		local_undo.revert(fcinfo, PG_GETARG_OID(0));
+	else
+		revert_lake_table(fcinfo);
 	return (Datum) 0;
 }

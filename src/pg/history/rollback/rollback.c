@@ -14,6 +14,7 @@
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/history/common/local_undo.h"
 #include "pg/history/common/restore_rows.h"
 #include "pg/history/common/restored_fields.h"
 #include "pg/history/common/restored_ids.h"
@@ -23,6 +24,8 @@
 #include "pg/history/rollback/rollback.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
+#include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
@@ -128,15 +131,32 @@ move_main(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_
 	return change_result(fcinfo, ids, 2);
 }
 
+/* Rolls an ordinary table back to the argument as_of.  Raises 42809 for any other version. */
+static Datum
+roll_back_source(FunctionCallInfo fcinfo)
+{
+	LakeSelector selector;
+
+	if (wants_definition(fcinfo) || !version_from_arguments(fcinfo, NULL, &selector) ||
+		selector.kind != LAKE_SELECT_TIME)
+		replica_reject_source(PG_GETARG_OID(0));
+	return local_undo_rollback(fcinfo, selector.time_us - USECS_1970_TO_2000);
+}
+
 /* lake.rollback_to_snapshot(): rolls main back to one of its ancestors. */
 Datum
 lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = open_table(fcinfo, "lake.rollback_to_snapshot()");
-	int64		snapshot_id = inspect_rollback_target(fcinfo, relation);
-	int64		head = inspect_current_id(relation->table);
+	LakeRelation *relation;
+	int64		snapshot_id;
+	int64		head;
 	LakeSelector selector;
 
+	if (local_undo_applies(fcinfo))
+		return roll_back_source(fcinfo);
+	relation = open_table(fcinfo, "lake.rollback_to_snapshot()");
+	snapshot_id = inspect_rollback_target(fcinfo, relation);
+	head = inspect_current_id(relation->table);
 	if (snapshot_id != -1 && !is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -196,11 +216,19 @@ find_before(const LakeRelation *relation, TimestampTz time)
 Datum
 lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_timestamp()",
-											 CHANGE_AS_WRITER);
 	TimestampTz time = PG_GETARG_TIMESTAMPTZ(1);
-	int64		snapshot_id = find_before(relation, time);
+	LakeRelation *relation;
+	int64		snapshot_id;
 	LakeSelector before;
+
+	if (local_undo_applies(fcinfo))
+	{
+		arguments_require(fcinfo, 2);
+		(void) change_get_time(fcinfo, 1, "timestamp");
+		return local_undo_rollback(fcinfo, time - 1);
+	}
+	relation = change_open_ref(fcinfo, "lake.rollback_to_timestamp()", CHANGE_AS_WRITER);
+	snapshot_id = find_before(relation, time);
 
 	/* The table may still have been empty. */
 	selector_set_time(&before, time);
@@ -218,8 +246,11 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 Datum
 lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = open_table(fcinfo, "lake.set_current_snapshot()");
+	LakeRelation *relation;
 
+	if (local_undo_applies(fcinfo))
+		return roll_back_source(fcinfo);
+	relation = open_table(fcinfo, "lake.set_current_snapshot()");
 	return move_main(fcinfo, relation, inspect_rollback_target(fcinfo, relation));
 }
 

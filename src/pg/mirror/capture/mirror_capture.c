@@ -29,11 +29,14 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/capture/shared_entries.h"
 #include "pg/mirror/cold/pending_check.h"
+#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/row_logger.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
+#include "pg/mirror/tiering/cold_partition.h"
 #include "pg/mirror/tiering/cold_truncate.h"
 #include "pg/mirror/tiering/late_rows.h"
 #include "pg/mirror/transparent/new_keys.h"
@@ -56,6 +59,7 @@ typedef struct Capture
 	bool		is_transparent;
 	AttrNumber *attnums;		/* see mirror_queue_map(); in
 								 * CacheMemoryContext */
+	RowLogger  *logger;			/* likewise; NULL without a running history */
 
 	/* See note_new_key(); tiering_attnum is 0 if no key needs a check. */
 	AttrNumber	tiering_attnum;
@@ -130,9 +134,12 @@ fill_capture(Capture *capture, const TriggerData *data)
 	const Mirror *mirror = find_mirror(data);
 	Relation	queue;
 	const AttrNumber *attnums;
+	const KeptHistory *history;
 
 	if (capture->attnums != NULL)
 		pfree(capture->attnums);
+	if (capture->logger != NULL)
+		pfree(capture->logger);
 	*capture = (Capture) {capture->trigger, RelationGetRelid(data->tg_relation)};
 	if (mirror == NULL)
 		return;
@@ -144,6 +151,10 @@ fill_capture(Capture *capture, const TriggerData *data)
 
 		capture->attnums = memcpy(MemoryContextAlloc(CacheMemoryContext, size), attnums, size);
 	}
+	history = kept_history_get(mirror->source);
+	if (history != NULL && !history_is_paused(history) && !is_being_detached(mirror, capture->relid))
+		capture->logger = row_logger_create(CacheMemoryContext, history, mirror->target,
+											RelationGetDescr(data->tg_relation));
 	capture->queue = mirror->queue;
 	capture->source = mirror->source;
 	capture->target = mirror->target;
@@ -419,18 +430,55 @@ note_unique_keys(const Capture *capture, const TriggerData *data)
 		new_keys_add(capture->source, capture->relid, data->tg_trigslot, data->tg_newslot);
 }
 
-/* Handles one call of the row trigger.  Does nothing if the trigger has no queue. */
+/* Returns the command that has inserted a version of a row.  COPY FREEZE hides its transaction. */
+static CommandId
+inserting_command(HeapTuple row)
+{
+	if (HeapTupleHeaderXminFrozen(row->t_data))
+		return HeapTupleHeaderGetRawCommandId(row->t_data);
+	return HeapTupleHeaderGetCmin(row->t_data);
+}
+
+/*
+ * Logs a change for the source's history, under the command that has made it.  The order of the
+ * triggers would be wrong if one of them has changed a later row of the same statement.
+ */
+static void
+log_change(const RowLogger *logger, const TriggerData *data)
+{
+	if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
+		row_logger_add(logger, ENTRY_INSERT, data->tg_trigslot, inserting_command(data->tg_trigtuple));
+	else if (TRIGGER_FIRED_BY_DELETE(data->tg_event))
+		row_logger_add(logger, ENTRY_DELETE, data->tg_trigslot,
+					   HeapTupleHeaderGetCmax(data->tg_trigtuple->t_data));
+	else
+		row_logger_update(logger, data->tg_trigslot, data->tg_newslot,
+						  inserting_command(data->tg_newtuple));
+}
+
+/* Handles one call of the row trigger.  Queues nothing if the trigger has no queue. */
 static void
 capture_row(const TriggerData *data)
 {
 	Relation	queue;
 	Capture    *capture = open_capture(data, &queue);
 
+	if (capture->logger != NULL)
+		log_change(capture->logger, data);
 	if (queue == NULL)
 		return;
 	queue_change(capture, queue, data);
 	table_close(queue, NoLock);
 	note_unique_keys(capture, data);
+}
+
+/* Might the TRUNCATE of a table delete cold rows that a history needs? */
+static bool
+truncates_cold_rows(const Mirror *mirror, Oid relid)
+{
+	if (kept_history_get(mirror->source) == NULL || !mirror_has_cold_rows(mirror))
+		return false;
+	return relid == mirror->source || cold_partition_has_rows(mirror, relid);
 }
 
 /* Records a changed row, or a TRUNCATE, for the mirror that the calling trigger belongs to. */
@@ -458,6 +506,8 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 		 * still has its rows.
 		 */
 		pending_check_run(0);
+		history_truncate(mirror, RelationGetRelid(data->tg_relation),
+						 truncates_cold_rows(mirror, RelationGetRelid(data->tg_relation)));
 		if (mirror_is_transparent(mirror))
 			cold_truncate(mirror, RelationGetRelid(data->tg_relation));
 		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));

@@ -28,6 +28,8 @@
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/former_mirror.h"
 #include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/kept_history.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
@@ -193,18 +195,22 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 			throw_concurrent_change(relid);
 		if (is_tiered(mirror))
 			continue;
-		foreach_oid(table, tables)
-			stale_mark_partition(mirror, table, is_concurrent);
 
 		/*
 		 * Without a key, a row that is committed after the next refresh would
-		 * reach the mirror.  So wait for the partition's current writers, and
-		 * make the triggers of later ones notice the pending detach.
+		 * reach the mirror.  A history would get changes of rows that have
+		 * left.  So wait for the partition's current writers, and make the
+		 * triggers of later ones notice the pending detach.
 		 */
-		if (is_concurrent && !mirror->has_key)
+		if (is_concurrent && (!mirror->has_key || kept_history_get(mirror->source) != NULL))
 		{
 			CacheInvalidateRelcacheByRelid(mirror->source);
 			(void) mirror_source_tables(relid, ShareLock);
+		}
+		foreach_oid(table, tables)
+		{
+			history_rows_leave(mirror, table);
+			stale_mark_partition(mirror, table, is_concurrent);
 		}
 	}
 }
@@ -503,10 +509,13 @@ before_alter(AlterTableStmt *statement)
 	 * the source already has its mirror's lock.
 	 */
 	parent = RangeVarGetRelid(statement->relation, NoLock, true);
-	foreach(cell, mirrors_containing(parent))
+	foreach_ptr(const Mirror, mirror, mirrors_containing(parent))
 	{
-		if (is_tiered(lfirst(cell)) && privilege_is_owner(parent, GetUserId()))
-			(void) mirror_writer_lock(((Mirror *) lfirst(cell))->target);
+		bool		has_history = kept_history_get(mirror->source) != NULL;
+
+		if ((is_tiered(mirror) || (has_history && clause->concurrent)) &&
+			privilege_is_owner(parent, GetUserId()))
+			(void) mirror_writer_lock(mirror->target);
 	}
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);

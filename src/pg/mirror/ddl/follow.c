@@ -43,6 +43,7 @@
 #include "pg/mirror/ddl/follow_tables.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/ddl/whole_restore.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
@@ -71,6 +72,8 @@ table_dropped(Oid relid, const Command *command)
 		ddl_protect_main("drop the source of", get_rel_name(mirror->target));
 		end_with_source(mirror, command->before, mirror_has_target(mirror));
 	}
+	else
+		history_follow_drop(relid);
 }
 
 /*

@@ -27,6 +27,7 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/follow_columns.h"
+#include "pg/mirror/history_events.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -519,6 +520,7 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 		mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, true);
 	if (columns.rewritten != NIL)
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	history_follow_columns(mirror, change, statement, columns.converts);
 
 	/* With its new key, an old row of the source could replace a cold row. */
 	if (columns.spoils_queue)

@@ -24,6 +24,9 @@
 #include "pg/ddl/type_users.h"
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/follow_tables.h"
+#include "pg/mirror/history_events.h"
+#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/stale_rows.h"
@@ -39,14 +42,17 @@
 
 /* ---- triggers and partitions ---- */
 
-/* Marks all rows as stale in each mirror that contains one of these tables. */
+/* Marks all rows as stale in each mirror that contains one of these tables, and cuts its history. */
 static void
-mark_all_rows(List *relids)
+mark_all_rows(List *relids, HistoryObstacle obstacle)
 {
 	foreach_oid(relid, relids)
 	{
 		foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+		{
 			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+			transaction_log_obstacle(mirror->source, obstacle);
+		}
 	}
 }
 
@@ -102,8 +108,10 @@ check_tables(Oid relid, const Command *command)
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
 		if (mirror->is_transparent && needs_guards(mirror, relid, command))
 			mirror_set_guards(mirror, mirror->source);
-		if (mirror_find_obstacle(relid) != NULL)
-			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+		if (mirror_find_obstacle(relid) == NULL)
+			continue;
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+		history_pause(mirror->source, OBSTACLE_UNTRACKED);
 	}
 }
 
@@ -145,7 +153,7 @@ child_vanished(List *parents)
 						errhint("Drop or detach the partition first."));
 		}
 	}
-	mark_all_rows(parents);
+	mark_all_rows(parents, OBSTACLE_REMOVAL);
 }
 
 /* Checks a newly attached partition, marks its rows as stale, and gives it the triggers. */
@@ -160,7 +168,10 @@ partition_attached(const Command *command, Oid parent, Oid child)
 		if (is_tiered(mirror))
 			cold_partition_check_attach(mirror, child);
 		foreach_oid(table, mirror_source_tables(child, AccessShareLock))
+		{
+			history_rows_join(mirror, table);
 			stale_mark_partition(mirror, table, false);
+		}
 	}
 	check_tables(child, command);
 	cold_constraints_verify(child, NULL, true);
@@ -352,6 +363,7 @@ follow_set_expression(Oid relid, const AlterTableStmt *statement)
 						   get_rel_name(mirror->source)),
 					errhint("Alter the tiered table itself, without ONLY."));
 		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+		transaction_log_obstacle(mirror->source, OBSTACLE_CONVERSION);
 	}
 }
 
@@ -392,7 +404,7 @@ follow_row_type(Oid relid, const Command *command)
 
 	if (users == NIL || !ddl_changes_row_type(ddl_read_change(relid, start)))
 		return NIL;
-	mark_all_rows(users);
+	mark_all_rows(users, OBSTACLE_CONVERSION);
 	foreach_oid(user, users)
 	{
 		if (lock_type_user(user) != NULL && mirror_tiering_column(user) != NULL)
@@ -491,5 +503,5 @@ retype_all_rows(List *relids)
 		if (is_tiered(lock_type_user(relid)))
 			follow_check_no_cold_rows(mirror_get(relid));
 	}
-	mark_all_rows(relids);
+	mark_all_rows(relids, OBSTACLE_CONVERSION);
 }

@@ -182,7 +182,7 @@ stale_kinds(const MirrorState *state)
 
 	foreach_ptr(const StaleRows, rows, state->stale)
 	{
-		if (strchr(kinds->data, rows->kind) == NULL)
+		if (rows->kind != MIRROR_KEPT_VERSION && strchr(kinds->data, rows->kind) == NULL)
 			appendStringInfoChar(kinds, rows->kind);
 	}
 	return kinds->data;

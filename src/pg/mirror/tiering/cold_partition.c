@@ -28,6 +28,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/mirror/cold_rows.h"
+#include "pg/mirror/history_events.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
@@ -365,6 +366,8 @@ decide_departure(Departure *self, DepartureKind kind)
 			errmsg("rows of \"%s\" are removed from mirror \"%s\"",
 				   get_rel_name(self->relid), get_rel_name(mirror->target)),
 			errdetail_internal("%s", reason));
+	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
+		history_rows_leave(mirror, relid);
 	mirror_queue_old_rows(mirror, self->relid);
 	foreach_oid(relid, mirror_source_tables(self->relid, NoLock))
 		stale_mark_partition(mirror, relid, false);

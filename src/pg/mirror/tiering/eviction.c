@@ -40,6 +40,7 @@
 #include "pg/mirror/cold/repack.h"
 #include "pg/mirror/cold/tier_lock.h"
 #include "pg/mirror/cold_rows.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
@@ -557,10 +558,12 @@ delete_expired_rows(void *arg)
 	Query	   *query = internal_delete(&self->scope, target,
 										boundary_sql(&self->boundary, "<", self->expiry));
 
-	if (before != NULL && internal_run(query, NULL, NULL) > 0)
-		cold_rows_retain_version(target, before,
-								 psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id,
-										  boundary_text(&self->boundary, self->expiry)));
+	if (before == NULL || internal_run(query, NULL, NULL) == 0)
+		return;
+	cold_rows_retain_version(target, before,
+							 psprintf("keep_lake_" INT64_FORMAT "_%s", (int64) before->id,
+									  boundary_text(&self->boundary, self->expiry)));
+	transaction_log_obstacle(self->mirror->source, OBSTACLE_KEEP_LAKE);
 }
 
 /*

@@ -12,6 +12,7 @@
 
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/cold_rows.h"
+#include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/mirror/mirror_state.h"
@@ -51,6 +52,7 @@ adopt_version(const Mirror *mirror)
 	state.is_copied = true;
 	mirror_state_replace(mirror->target, NULL, &state);
 	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	transaction_log_obstacle(mirror->source, OBSTACLE_OTHER_ENGINE);
 	CommandCounterIncrement();
 }
 

@@ -17,6 +17,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/mirror/create_mirror.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
@@ -360,6 +361,8 @@ tiering_choose_transparency(Mirror *mirror, NullableDatum choice, bool is_new)
 				errhint("Specify transparent => true to keep all rows under the table's name, or transparent => false to keep the cold rows only in the mirror."));
 	else if (is_new)
 		mirror->is_transparent = true;
+	if (!mirror->is_transparent)
+		history_reject_archive(mirror->source);
 }
 
 /* Moves the cold rows of a mirrored table back, and returns their number. */
@@ -449,6 +452,7 @@ end_transparency(FunctionCallInfo fcinfo)
 	mirror_check_not_nested();
 	if (!mirror->is_transparent)
 		return;
+	history_reject_archive(mirror->source);
 	mirror->is_transparent = false;
 	mirror_store(mirror);
 }

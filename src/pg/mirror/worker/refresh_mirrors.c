@@ -16,14 +16,10 @@
  */
 #include "postgres.h"
 
-#include "access/table.h"
-#include "access/tableam.h"
 #include "catalog/pg_class.h"
-#include "commands/vacuum.h"
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
-#include "storage/bufmgr.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/acl.h"
@@ -45,6 +41,9 @@
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/transparent/cold_constraints.h"
+#include "pg/mirror/undo/log_move.h"
+#include "pg/mirror/worker/history_steps.h"
+#include "pg/mirror/worker/queue_vacuum.h"
 #include "pg/mirror/worker/refresh_mirrors.h"
 #include "pg/pending/open_ahead.h"
 #include "pg/stats/progress.h"
@@ -68,11 +67,6 @@ PG_FUNCTION_INFO_V1(lakefdw_refresh_mirrors);
 #define TIERING_PATIENCE	4
 
 #define MAX_MESSAGE_BYTES	2000
-
-/* The sizes, in pages, at which a queue is vacuumed, and truncated if it is quiet or busy */
-#define VACUUM_PAGES		8
-#define QUIET_TRUNCATE_PAGES 128
-#define BUSY_TRUNCATE_PAGES	2048
 
 /* What a pass knows about one mirror */
 typedef struct MirrorJob
@@ -322,47 +316,18 @@ refresh_group(void *arg)
 		set_current(pass, NULL);
 }
 
-/*
- * Step that vacuums the queue of the MirrorJob arg, unless it is small or locked.  Every scan of a
- * mirror reads the whole queue, and autovacuum comes too seldom.  Truncation locks out writers for
- * a moment, and conflicts with queries on a standby, so it must be rare.
- */
+/* Step that vacuums the queue of the MirrorJob arg, unless it is locked. */
 static void
 vacuum_queue(void *arg)
 {
 	const MirrorJob *job = arg;
-	VacuumParams params = {
-		.options = VACOPT_VACUUM,
-		.freeze_min_age = -1,
-		.freeze_table_age = -1,
-		.multixact_freeze_min_age = -1,
-		.multixact_freeze_table_age = -1,
-		.COMPAT_VACUUM_LOG_DURATION = -1,
-		.index_cleanup = VACOPTVALUE_AUTO,
-		.nworkers = -1
-	};
 	const Mirror *mirror;
-	Relation	queue;
-	BlockNumber pages;
-	bool		truncates;
 
 	if (!ConditionalLockRelationOid(job->mirror->queue, ShareUpdateExclusiveLock))
 		return;
 	mirror = mirror_get(job->mirror->target);
-	if (mirror == NULL || mirror->queue != job->mirror->queue || mirror->owner != GetUserId())
-		return;
-	queue = table_open(job->mirror->queue, NoLock);
-	pages = RelationGetNumberOfBlocks(queue);
-	PushActiveSnapshot(GetTransactionSnapshot());
-	truncates = pages >= BUSY_TRUNCATE_PAGES ||
-		(pages >= QUIET_TRUNCATE_PAGES &&
-		 mirror_queue_count(job->mirror, GetActiveSnapshot(), 1) == 0);
-	params.truncate = truncates ? VACOPTVALUE_ENABLED : VACOPTVALUE_DISABLED;
-	progress_end();
-	if (pages >= VACUUM_PAGES)
-		table_relation_vacuum(queue, &params, NULL);
-	PopActiveSnapshot();
-	table_close(queue, NoLock);
+	if (mirror != NULL && mirror->queue == job->mirror->queue && mirror->owner == GetUserId())
+		queue_vacuum(mirror->queue);
 }
 
 /*
@@ -557,9 +522,49 @@ finish_job(MirrorPass *pass, MirrorJob *job)
 	(void) run_step(pass, job, 1, vacuum_queue, job);
 }
 
+/* Runs a step for the history of a mirror, and records its error like one of tiering. */
+static void
+run_history_step(MirrorPass *pass, MirrorJob *job, void (*function) (void *arg), HistoryStep *step)
+{
+	set_current(pass, job);
+	job->error = run_step(pass, job, 1 + history_backlog_bytes() / BYTES_PER_PATIENCE, function, step);
+	set_current(pass, NULL);
+	if (job->error != NULL)
+		record_tiering_error(job);
+}
+
+/*
+ * Lets the histories of some mirrors begin again where they must, and moves the entries of their
+ * logs to the lake.  Each log has a transaction of its own, so that it cannot stop the refreshes.
+ */
+static void
+run_histories(MirrorPass *pass, const List *jobs)
+{
+	List	   *logs = NIL;
+
+	foreach_ptr(MirrorJob, job, jobs)
+	{
+		HistoryStep step = {job->mirror->target, .is_automatic = is_worker(pass)};
+
+		step.lock_timeout_ms = pass->lock_timeout_ms;
+		if (job->error != NULL || !history_step_is_possible(step.target))
+			continue;
+		if (history_step_must_restart(step.target))
+			run_history_step(pass, job, history_step_restart, &step);
+		step.log = history_step_log(step.target);
+		if (job->error != NULL || !OidIsValid(step.log) || list_member_oid(logs, step.log))
+			continue;
+		logs = lappend_oid(logs, step.log);
+		if (!log_move_is_due(step.log, step.is_automatic))
+			continue;
+		run_history_step(pass, job, history_step_move, &step);
+		(void) run_step(pass, job, 1, history_step_vacuum, NULL);
+	}
+}
+
 /*
  * Refreshes the transactional mirrors as a group, if any of them has work, and each other mirror
- * alone.  Then runs the tiering of all.
+ * alone.  Then runs the histories and the tiering of all.
  */
 static void
 run_jobs(MirrorPass *pass, const List *jobs)
@@ -582,6 +587,7 @@ run_jobs(MirrorPass *pass, const List *jobs)
 			run_group(pass, list_make1(job));
 		finish_job(pass, job);
 	}
+	run_histories(pass, jobs);
 	foreach(cell, jobs)
 	{
 		run_tiering(pass, lfirst(cell));

@@ -26,6 +26,7 @@
 #include "pg/planner/hooks/query_tables.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
@@ -48,6 +49,18 @@ find_call(const RangeTblEntry *rte)
 			return call;
 	}
 	return NULL;
+}
+
+/* Does such a call read the history of an ordinary table?  Its arguments can be in any order. */
+static bool
+reads_source(const FuncExpr *call)
+{
+	foreach_ptr(const Node, argument, call->args)
+	{
+		if (OidIsValid(replica_source_with_history(exprType(argument))))
+			return true;
+	}
+	return false;
 }
 
 /* Converts a range table entry in which find_call() has found a call. */
@@ -91,7 +104,12 @@ convert_calls(Node *node, void *arg)
 	{
 		const FuncExpr *call = find_call(rte);
 
-		if (call != NULL && !call_is_in_policy(call))
+		if (call != NULL && reads_source(call))
+		{
+			if (time_travel_identify(call->funcid) == FUNCTION_AT)
+				source_history.convert_at(rte, call);
+		}
+		else if (call != NULL && !call_is_in_policy(call))
 			convert_entry(query, rte, foreach_current_index(rte) + 1,
 						  call_owner(call, view_owner));
 
@@ -258,6 +276,9 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 	if (time_travel_identify(request->fcall->funcid) == FUNCTION_OTHER)
 		PG_RETURN_POINTER(time_travel_unwrap_selector(request->root,
 													  request->fcall));
+	/* It is too late to include cold rows, so let the function be called. */
+	if (reads_source(request->fcall))
+		PG_RETURN_POINTER(NULL);
 	query = request->root->parse;
 	foreach_ptr(RangeTblEntry, rte, query->rtable)
 	{
@@ -265,7 +286,7 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 		const FuncExpr *call = find_call(rte);
 		Oid			owner;
 
-		if (call == NULL)
+		if (call == NULL || reads_source(call))
 			continue;
 		owner = call_is_in_policy(call) ?
 			call_owner_in_policy(request->root, call) :
