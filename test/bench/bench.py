@@ -30,6 +30,7 @@ import documents
 import embeddings
 import export
 import growth
+import heap_history
 import history
 import hudi_scans
 import hudi_upsert
@@ -68,7 +69,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "proje
                          "requests", "scale", "analytics", "mirrors", "loads", "transforms",
                          "imports", "export", "rest", "clones", "sessions", "lookups", "lookup_trips",
                          "skipping", "column_types", "documents", "loops",
-                         "embeddings", "cold_rows", "growth", *UNDO_PARTS]
+                         "embeddings", "cold_rows", "heap_history", "growth", *UNDO_PARTS]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -524,6 +525,10 @@ def bench_mirrors(server, duck):
     mirrors.measure()
 
 
+def bench_heap_history(server, duck):
+    heap_history.measure()
+
+
 def bench_imports(server, duck):
     imports.measure()
 
@@ -695,7 +700,7 @@ def main():
                      "skipping", "column_types",
                      "round_trips", "simulated_s3", "live_schema",
                      "requests", "scale", "analytics", "mirrors", "loads", "transforms", "picks",
-                     "sessions", "loops", "embeddings", "cold_rows", "growth", *UNDO_PARTS}:
+                     "sessions", "loops", "embeddings", "cold_rows", "heap_history", "growth", *UNDO_PARTS}:
         write_data()
         write_sorted()
         create_tables()
