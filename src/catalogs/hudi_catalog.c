@@ -66,10 +66,16 @@ check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table)
 				   &((HudiCatalog *) catalog)->options);
 }
 
+/* Lists the timeline into *listing, and compares it with the base. */
 static CommitResult
-verify_base(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+verify_base(Catalog *catalog, LakeArena *arena, TableCommit *commit, const HudiListing **listing)
 {
-	if (!refresh(catalog, arena, &commit->current))
+	const HudiCatalog *hudi = (const HudiCatalog *) catalog;
+
+	commit->current = (TableHandle) {.format = catalog->format};
+	*listing = hudi_locate_listing(arena, arena, catalog->store, hudi->location,
+								   hudi->options.read_optimized, false, &commit->current);
+	if (*listing == NULL)
 		return CATALOG_GONE;
 	return strcmp(commit->current.location, commit->base.location) == 0 ? CATALOG_OK :
 		CATALOG_STALE;
@@ -80,25 +86,29 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const HudiUpdates *updates = hudi_updates(commit->updates);
 	const HudiTable *head = (const HudiTable *) commit->base_table;
+	const HudiListing *listing;
 	const char *location;
 	CommitResult result;
 	LakeBytes	contents;
 	int64_t		completed;
 
+	/* A listing costs more than the doomed attempt that it would rarely save. */
+	if (commit->is_preliminary)
+		return CATALOG_OK;
 	if (updates == NULL)
-		return verify_base(catalog, arena, commit);
+		return verify_base(catalog, arena, commit, &listing);
 
 	/* The host processes the cancel before it retries. */
 	if (!hudi_instant_lock(updates->instant))
 		return CATALOG_STALE;
-	result = verify_base(catalog, arena, commit);
+	result = verify_base(catalog, arena, commit, &listing);
 	if (result != CATALOG_OK)
 	{
 		hudi_instant_unlock(updates->instant, arena);
 		return result;
 	}
 	commit->current = (TableHandle) {0};
-	completed = hudi_instant_validate(updates->instant, arena, updates);
+	completed = hudi_instant_validate(updates->instant, arena, listing, updates);
 	hudi_metadata_commit(arena, catalog->store, head, updates, completed);
 	location = hudi_instant_prepare(updates->instant, arena, head->config, updates, completed,
 									&contents);

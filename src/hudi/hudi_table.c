@@ -60,39 +60,31 @@ read_properties(LakeArena *arena, ObjectStore *store, const char *location)
 }
 
 /*
- * Unless identity is NULL, mixes the version of the newest commit's object into it.  A table that
- * is copied again can repeat all names and sizes, and must not be found in the metadata cache.
+ * Returns a hash of the version of the newest commit's object.  A table that is copied again can
+ * repeat all names and sizes, and must not be found in the metadata cache.
  */
-static const HudiTimeline *
-list_timeline(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config,
-			  uint64_t *identity)
+static uint64_t
+identify_head(const HudiListing *listing)
 {
-	const HudiTimeline *timeline;
-	LakeListEntry *entries = NULL;
-	size_t		count;
+	const HudiTimeline *timeline = listing->timeline;
 
-	if (!lake_store_list(store, arena, lake_printf(arena, "%s/%s", location, config->timeline_path),
-						 &entries, &count))
-		count = 0;
-	timeline = hudi_timeline_create(arena, entries, count);
-	if (identity == NULL || timeline->commit_count == 0)
-		return timeline;
-	for (const LakeListEntry *entry = entries; entry < entries + count; entry++)
+	for (size_t i = 0; timeline->commit_count > 0 && i < listing->count; i++)
 	{
+		const LakeListEntry *entry = &listing->entries[i];
+
 		if (entry->etag != NULL &&
 			strcmp(entry->name, timeline->commits[timeline->commit_count - 1]->file_name) == 0)
-			*identity ^= hash_xxh64(entry->etag, strlen(entry->etag),
-									(uint64_t) entry->modified_ms);
+			return hash_xxh64(entry->etag, strlen(entry->etag), (uint64_t) entry->modified_ms);
 	}
-	return timeline;
+	return 0;
 }
 
-bool
-hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
-			TableHandle *handle)
+const HudiListing *
+hudi_locate_listing(LakeArena *arena, LakeArena *holder, ObjectStore *store, const char *location,
+					bool read_optimized, bool may_reuse, TableHandle *handle)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "Hudi timeline");
-	char	   *root = lake_strdup(scratch, location);
+	char	   *root = lake_strdup(holder, location);
+	const HudiListing *listing;
 	const HudiTimeline *timeline;
 	const char *properties;
 	uint64_t	identity;
@@ -100,12 +92,14 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 
 	for (size_t len = strlen(root); len > 1 && root[len - 1] == '/'; len--)
 		root[len - 1] = '\0';
-	properties = read_properties(scratch, store, root);
+	properties = read_properties(holder, store, root);
 	if (properties == NULL)
-		return false;
-	identity = lake_store_identify(store, scratch, root);
-	timeline = list_timeline(scratch, store, root, hudi_config_parse(scratch, properties),
-							 &identity);
+		return NULL;
+	identity = lake_store_identify(store, holder, root);
+	listing = hudi_listing_get(holder, store, root, hudi_config_parse(holder, properties),
+							   may_reuse);
+	timeline = listing->timeline;
+	identity ^= identify_head(listing);
 	buffer_init(&text, arena);
 	buffer_printf(&text, "%d %llx\n", read_optimized, (unsigned long long) identity);
 	for (int i = 0; i < timeline->action_count; i++)
@@ -115,8 +109,19 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 	handle->metadata = buffer_cstring(&text);
 	handle->location = lake_printf(arena, "%s#%llx", root,
 								   (unsigned long long) hash_xxh64(text.data, text.len, 0));
+	return listing;
+}
+
+bool
+hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
+			TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "Hudi timeline");
+	bool		exists = hudi_locate_listing(arena, scratch, store, location, read_optimized,
+											 true, handle) != NULL;
+
 	lake_arena_destroy(scratch);
-	return true;
+	return exists;
 }
 
 static void
@@ -287,8 +292,8 @@ load_commits(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiTimeline *pinned = table->timeline;
-	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location,
-											table->config, NULL);
+	const HudiTimeline *now = hudi_listing_get(loader->scratch, loader->store,
+											   table->base.location, table->config, true)->timeline;
 	const CommitFile *files = find_commit_files(loader, now);
 	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count,
 											 sizeof *is_loaded);

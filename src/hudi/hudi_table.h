@@ -6,6 +6,7 @@
 
 #include "hudi/hudi_config.h"
 #include "hudi/hudi_files.h"
+#include "hudi/hudi_listing.h"
 #include "hudi/hudi_schema.h"
 #include "hudi/hudi_timeline.h"
 #include "table/format.h"
@@ -53,9 +54,18 @@ typedef struct HudiTable
 	LakePartitionSpec spec;		/* the columns whose values directories show */
 } HudiTable;
 
-/* Like a TableLocator.  Throws like hudi_config_parse(). */
+/* Like a TableLocator.  Throws like hudi_config_parse() and hudi_listing_get(). */
 extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *location,
 						bool read_optimized, TableHandle *handle);
+
+/*
+ * Likewise, but returns the listing, which is valid as long as holder, or NULL for false.
+ * may_reuse is as for hudi_listing_get().
+ */
+extern const HudiListing *hudi_locate_listing(LakeArena *arena, LakeArena *holder,
+											  ObjectStore *store, const char *location,
+											  bool read_optimized, bool may_reuse,
+											  TableHandle *handle);
 
 /*
  * TableFormat.open for a result of hudi_locate().  Lists the table's files and

@@ -274,15 +274,14 @@ check_plan(LakeArena *arena, InputFile *file, const char *kind, int64_t instant,
 
 void
 hudi_check_pending(LakeArena *arena, ObjectStore *store, const char *directory,
-				   const LakeListEntry *entries, size_t count, int64_t instant,
-				   const HudiUpdates *updates)
+				   const HudiListing *listing, int64_t instant, const HudiUpdates *updates)
 {
-	const HudiTimeline *timeline = hudi_timeline_create(arena, entries, count);
+	const HudiTimeline *timeline = listing->timeline;
 	BytesMap	groups = changed_groups(arena, updates);
 
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < listing->count; i++)
 	{
-		const char *name = entries[i].name;
+		const char *name = listing->entries[i].name;
 		const char *kind = requested_kind(name);
 		LakeArena  *scratch;
 		InputFile  *file;

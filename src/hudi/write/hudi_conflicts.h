@@ -31,11 +31,11 @@ typedef struct HudiPlan
 
 /*
  * Throws CONFLICT if a pending action prevents the completion of an instant: a restore, its
- * rollback, or a compaction or clustering of one of its file groups.  entries is a listing
+ * rollback, or a compaction or clustering of one of its file groups.  The listing is that
  * of the timeline in directory, made under the lock.  Uses arena for temporary memory.
  */
 extern void hudi_check_pending(LakeArena *arena, ObjectStore *store, const char *directory,
-							   const LakeListEntry *entries, size_t count, int64_t instant,
+							   const HudiListing *listing, int64_t instant,
 							   const HudiUpdates *updates);
 
 #endif							/* LAKE_HUDI_CONFLICTS_H */

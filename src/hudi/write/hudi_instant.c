@@ -113,16 +113,6 @@ remove_file(HudiInstant *instant, LakeArena *arena, const char *location)
 	lake_store_remove(instant->store, arena, lake_store_new_path(instant->store, arena, location));
 }
 
-static LakeListEntry *
-list_directory(HudiInstant *instant, LakeArena *arena, const char *directory, size_t *count)
-{
-	LakeListEntry *entries = NULL;
-
-	if (!lake_store_list(instant->store, arena, directory, &entries, count))
-		*count = 0;
-	return entries;
-}
-
 /* ---- the heartbeat and the lock ---- */
 
 void
@@ -199,23 +189,45 @@ choose_zone_offset(const HudiTable *table, const HudiOptions *options)
 	return HUDI_MIN_ZONE_OFFSET;
 }
 
+/*
+ * Raises *arg to the instant and the completion time in the name of a file.  As
+ * OmittedFiles.contains, this spares a listing the sizes and times of the files.
+ */
+static bool
+note_times(void *arg, const char *name)
+{
+	int64_t    *latest = arg;
+
+	for (size_t len; (len = strspn(name, "0123456789")) > 0; name += len + (name[len] == '_'))
+	{
+		int64_t		time = hudi_instant_parse(name, len < INSTANT_DIGITS ? len : INSTANT_DIGITS);
+
+		*latest = time > *latest ? time : *latest;
+	}
+	return true;
+}
+
 /* Returns the greatest of latest and the instants and completion times in a listing. */
 static int64_t
 find_latest(const LakeListEntry *entries, size_t count, int64_t latest)
 {
 	for (size_t i = 0; i < count; i++)
-	{
-		const char *next = entries[i].name;
-
-		for (size_t len; (len = strspn(next, "0123456789")) > 0; next += len + (next[len] == '_'))
-		{
-			int64_t		time = hudi_instant_parse(next,
-												  len < INSTANT_DIGITS ? len : INSTANT_DIGITS);
-
-			latest = time > latest ? time : latest;
-		}
-	}
+		(void) note_times(&latest, entries[i].name);
 	return latest;
+}
+
+/* Likewise for the files of a directory. */
+static int64_t
+list_latest(HudiInstant *instant, LakeArena *arena, const char *directory, int64_t latest)
+{
+	const OmittedFiles all = {note_times, &latest};
+	LakeListEntry *others;
+	size_t		count;
+
+	if (!lake_store_list_with(instant->store, arena, directory, (ListOptions) {.omitted = &all},
+							  &others, &count))
+		return latest;
+	return find_latest(others, count, latest);
 }
 
 /*
@@ -233,26 +245,22 @@ time_after(int64_t time)
 }
 
 /*
- * Returns a time that follows all those of a listing of the timeline.  From version 8, a log
+ * Returns a time that follows latest, the greatest one on the timeline.  From version 8, a log
  * file is ignored if it completed before a compaction that lacks it, also in the metadata
  * table.  Hudi's writers rely on their clocks for that, so like them, we keep the lock until
  * every clock has passed our time.
  */
 static int64_t
-choose_time(HudiInstant *instant, LakeArena *arena, const LakeListEntry *entries, size_t count)
+choose_time(HudiInstant *instant, LakeArena *arena, int64_t latest)
 {
 	int64_t		now = lake_now_ms();
 	int64_t		time = hudi_instant_at(now + instant->zone_offset_ms);
-	int64_t		latest = find_latest(entries, count, 0);
 	int64_t		left;
 
 	if (instant->has_completion_times)
-	{
-		entries = list_directory(instant, arena,
-								 location_join(arena, instant->location,
-											   ".hoodie/metadata/.hoodie/timeline"), &count);
-		latest = find_latest(entries, count, latest);
-	}
+		latest = list_latest(instant, arena,
+							 location_join(arena, instant->location,
+										   ".hoodie/metadata/.hoodie/timeline"), latest);
 	if (time <= latest + 1)
 	{
 		time = time_after(latest);
@@ -404,9 +412,8 @@ claim_id(HudiInstant *instant, LakeArena *scratch, long long id)
 static void
 request_instant(HudiInstant *instant, LakeArena *scratch)
 {
-	size_t		count;
-	const LakeListEntry *entries = list_directory(instant, scratch, instant->timeline, &count);
-	int64_t		id = choose_time(instant, scratch, entries, count);
+	int64_t		id = choose_time(instant, scratch,
+								 list_latest(instant, scratch, instant->timeline, 0));
 
 	for (; !claim_id(instant, scratch, id); id = time_after(id))
 		lake_check_interrupts();
@@ -545,10 +552,11 @@ hudi_instant_new_log(HudiInstant *instant, const HudiSlice *slice)
 /* ---- completing ---- */
 
 int64_t
-hudi_instant_validate(HudiInstant *instant, LakeArena *arena, const HudiUpdates *updates)
+hudi_instant_validate(HudiInstant *instant, LakeArena *arena, const HudiListing *listing,
+					  const HudiUpdates *updates)
 {
-	size_t		count;
-	const LakeListEntry *entries = list_directory(instant, arena, instant->timeline, &count);
+	const LakeListEntry *entries = listing->entries;
+	size_t		count = listing->count;
 	int			found = 0;
 
 	for (size_t i = 0; i < count; i++)
@@ -559,11 +567,10 @@ hudi_instant_validate(HudiInstant *instant, LakeArena *arena, const HudiUpdates 
 						"All writers of the table must set hoodie.write.concurrency.mode to optimistic_concurrency_control.",
 						"Hudi instant %lld has been rolled back by another writer",
 						(long long) instant->id);
-	hudi_check_pending(arena, instant->store, instant->timeline, entries, count, instant->id,
-					   updates);
+	hudi_check_pending(arena, instant->store, instant->timeline, listing, instant->id, updates);
 	hudi_instant_heartbeat(instant);
-	return instant->has_completion_times ? choose_time(instant, arena, entries, count) :
-		instant->id;
+	return instant->has_completion_times ?
+		choose_time(instant, arena, find_latest(entries, count, 0)) : instant->id;
 }
 
 void

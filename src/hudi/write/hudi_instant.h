@@ -59,10 +59,10 @@ extern void hudi_instant_unlock(HudiInstant *instant, LakeArena *arena);
 
 /*
  * Returns the completion time.  Throws CONFLICT if the instant has been rolled back, or if
- * a pending action conflicts with updates.
+ * a pending action conflicts with updates.  The listing must have been made under the lock.
  */
 extern int64_t hudi_instant_validate(HudiInstant *instant, LakeArena *arena,
-									 const HudiUpdates *updates);
+									 const HudiListing *listing, const HudiUpdates *updates);
 
 /* Notes that only Hudi's rollback can undo the instant.  Throws CONFLICT the second time. */
 extern void hudi_instant_require_rollback(HudiInstant *instant);

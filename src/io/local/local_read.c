@@ -397,12 +397,16 @@ is_lost_and_found(DIR *dir, const char *name, const LakeListEntry *entry)
 		faccessat(dirfd(dir), name, X_OK, 0) < 0 && errno == EACCES;
 }
 
-/* Adds an entry of the listed directory, or of a subdirectory if not NULL. */
+/*
+ * Adds an entry of the listed directory, or of a subdirectory if not NULL.  Most file systems
+ * report the type of an entry, so that an omitted file needs no system call.
+ */
 static void
 add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
-		  const char *name)
+		  const struct dirent *found)
 {
 	const ListRequest *request = listing->request;
+	const char *name = found->d_name;
 	const char *start = subdirectory == NULL ? location_name(request->prefix) : "";
 	LakeListEntry entry = {0};
 
@@ -411,6 +415,7 @@ add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 		(request->is_delimited && request->filter != NULL &&
 		 !request->filter(name)) ||
 		(request->is_delimited && request->after != NULL && strcmp(name, request->after) <= 0) ||
+		(found->d_type == DT_REG && list_request_omits(request, &entry, name)) ||
 		!stat_entry(dirfd(dir), name, &entry) || is_lost_and_found(dir, name, &entry) ||
 		list_request_omits(request, &entry, name))
 		return;
@@ -449,7 +454,7 @@ read_directory(LocalListing *listing, const char *path, const char *subdirectory
 			lake_throw(LAKE_ERROR_LIMIT,
 					   "directory \"%s\" has more than %d entries", path,
 					   LAKE_MAX_LIST_ENTRIES);
-		add_entry(listing, handle->dir, subdirectory, next->d_name);
+		add_entry(listing, handle->dir, subdirectory, next);
 	}
 	if (errno != 0)
 		local_throw_errno(errno, "list", path);
