@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "data/read/reader_column.h"
 #include "hudi/hudi_merge.h"
@@ -29,6 +30,8 @@ typedef struct SliceScan
 	LakeArena  *arena;
 	const HudiTable *table;
 	const HudiSnapshot *snapshot;	/* NULL for an empty table */
+	const size_t *positions;	/* of the groups to visit, or NULL for all */
+	size_t		group_count;
 	size_t		next_group;
 	HudiSlice	slice;
 	HudiPartition partition;	/* of the slice */
@@ -40,18 +43,65 @@ begin_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snaps
 	SliceScan	scan = {.arena = arena, .table = (const HudiTable *) table,
 	.snapshot = (const HudiSnapshot *) snapshot};
 
+	scan.group_count = scan.table->files.count;
 	if (snapshot != NULL)
 		scan.partition = (HudiPartition) {.arena = arena, .table = scan.table,
 										  .schema = scan.snapshot->schema};
 	return scan;
 }
 
+static int
+compare_positions(const void *left, const void *right)
+{
+	size_t		a = *(const size_t *) left;
+	size_t		b = *(const size_t *) right;
+
+	return (a > b) - (a < b);
+}
+
+/*
+ * Restricts a scan to the groups that the commits between its snapshot and another one have
+ * changed, if they all tell.  Commits can be missing after one that a savepoint has kept.
+ */
+static void
+restrict_to_changes(SliceScan *scan, const HudiSnapshot *other)
+{
+	const HudiSnapshot *snapshots = scan->table->snapshots;
+	int			order = scan->snapshot->commit->order;
+	int			first = order < other->commit->order ? order : other->commit->order;
+	int			last = order < other->commit->order ? other->commit->order : order;
+	LAKE_ARRAY(size_t) positions = {.arena = scan->arena};
+
+	for (int i = first; i <= last; i++)
+	{
+		if (snapshots[i].commit->instant < scan->table->timeline->first_active ||
+			(i > first && !snapshots[i].has_metadata))
+			return;
+	}
+	for (int i = first + 1; i <= last; i++)
+	{
+		for (const HudiChangedGroup *group = snapshots[i].changed_groups; group != NULL;
+			 group = group->next)
+			lake_array_append(&positions, group->position);
+	}
+	lake_sort(positions.items, positions.count, sizeof(size_t), compare_positions);
+	scan->positions = positions.items;
+	scan->group_count = 0;
+	for (size_t i = 0; i < positions.count; i++)
+	{
+		if (i == 0 || positions.items[i] != positions.items[i - 1])
+			positions.items[scan->group_count++] = positions.items[i];
+	}
+}
+
 static bool
 next_slice(SliceScan *scan)
 {
-	while (scan->snapshot != NULL && scan->next_group < scan->table->files.count)
+	while (scan->snapshot != NULL && scan->next_group < scan->group_count)
 	{
-		const HudiGroup *group = scan->table->files.groups[scan->next_group++];
+		size_t		next = scan->next_group++;
+		size_t		position = scan->positions == NULL ? next : scan->positions[next];
+		const HudiGroup *group = scan->table->files.groups[position];
 
 		lake_check_interrupts();
 		if (!hudi_slice_find(scan->arena, scan->table, scan->snapshot, group, &scan->slice))
@@ -147,6 +197,8 @@ plan_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapsh
 	if (snapshot != NULL && scan.snapshot->has_schema_on_read)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Hudi tables with hoodie.schema.on.read.enable are not supported");
+	if (snapshot != NULL && except != NULL)
+		restrict_to_changes(&scan, (const HudiSnapshot *) except);
 	lake_array_init(&tasks, arena);
 	for (; next_slice(&scan); plan->files_total++)
 	{

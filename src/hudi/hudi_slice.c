@@ -226,6 +226,8 @@ bool
 hudi_slice_is_shared(LakeArena *arena, const HudiSlice *slice, const HudiSnapshot *other)
 {
 	const HudiTable *table = slice->table;
+	int			order = slice->snapshot->commit->order;
+	int			first = order < other->commit->order ? order : other->commit->order;
 	HudiSlice	twin;
 
 	if (!hudi_slice_find(arena, table, other, slice->group, &twin) || twin.base != slice->base ||
@@ -249,9 +251,9 @@ hudi_slice_is_shared(LakeArena *arena, const HudiSlice *slice, const HudiSnapsho
 	}
 
 	/* A commit that does not list its files may have appended to any log. */
-	for (int i = 0; slice->log_count > 0 && i < table->timeline->commit_count; i++)
+	for (int i = first + 1; slice->log_count > 0 && separates(i, slice->snapshot, other); i++)
 	{
-		if (separates(i, slice->snapshot, other) && !table->snapshots[i].has_metadata)
+		if (!table->snapshots[i].has_metadata)
 			return false;
 	}
 	return true;

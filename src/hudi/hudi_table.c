@@ -446,6 +446,49 @@ link_snapshots(Loader *loader)
 	table->base.schema_count = (int) loader->schemas.by_text.count;
 }
 
+static void
+add_changed_group(HudiTable *table, int order, size_t position)
+{
+	HudiSnapshot *snapshot;
+	HudiChangedGroup *changed;
+
+	if (order <= 0 || order >= table->timeline->commit_count)
+		return;
+	snapshot = &table->snapshots[order];
+	if (snapshot->changed_groups != NULL && snapshot->changed_groups->position == position)
+		return;
+	changed = lake_alloc(table->base.arena, sizeof *changed);
+	changed->next = snapshot->changed_groups;
+	changed->position = position;
+	snapshot->changed_groups = changed;
+}
+
+/*
+ * Gives each snapshot the groups that its commit has written or replaced.  A log file also
+ * belongs to the commit in its name, even if that does not list it.
+ */
+static void
+link_changed_groups(HudiTable *table)
+{
+	for (size_t i = 0; i < table->files.count; i++)
+	{
+		const HudiGroup *group = table->files.groups[i];
+
+		lake_check_interrupts();
+		add_changed_group(table, group->replaced_at, i);
+		for (const HudiSuccessor *next = group->successors; next != NULL; next = next->next)
+			add_changed_group(table, next->order, i);
+		for (const HudiFile *file = group->files; file != NULL; file = file->next)
+		{
+			const HudiAction *commit = file->is_log ?
+				hudi_timeline_find(table->timeline, file->instant) : NULL;
+
+			if (commit != NULL)
+				add_changed_group(table, commit->order, i);
+		}
+	}
+}
+
 /*
  * Gives older fields the unit of their newest type, which is recorded by field id.
  * The commits that wrote mislabeled files can have the same wrong label.
@@ -548,6 +591,7 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	base->objects = hudi_files_versions(&table->files, base->location, &base->object_count);
 	object_versions_declare(store, base->objects, base->object_count);
 	link_snapshots(&loader);
+	link_changed_groups(table);
 	correct_units(&loader);
 	create_spec(table);
 	lake_arena_destroy(loader.scratch);

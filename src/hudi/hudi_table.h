@@ -11,6 +11,13 @@
 #include "hudi/hudi_timeline.h"
 #include "table/format.h"
 
+/* A file group that a commit may have changed */
+typedef struct HudiChangedGroup
+{
+	struct HudiChangedGroup *next;
+	size_t		position;		/* in HudiFiles.groups */
+} HudiChangedGroup;
+
 /* The table as of one commit.  Its id is the commit's instant. */
 typedef struct HudiSnapshot
 {
@@ -22,6 +29,9 @@ typedef struct HudiSnapshot
 	const char *operation;		/* in Hudi's terms; may be NULL */
 	int64_t		written_files;
 	HudiWrite	written;		/* sums over those files */
+
+	/* Complete only if has_metadata is set and the commit is not the first */
+	HudiChangedGroup *changed_groups;
 } HudiSnapshot;
 
 typedef enum HudiLockProvider

@@ -24,15 +24,18 @@ static const LakeSnapshot *
 find_snapshot(LakeArena *arena, const LakeTable *base, ObjectStore *store, int64_t id)
 {
 	const HudiTable *table = (const HudiTable *) base;
+	const HudiAction *commit = hudi_timeline_find(table->timeline, id);
 
 	(void) arena, (void) store;
 	lake_check_interrupts();
-	for (int i = table->first_snapshot; i < table->timeline->commit_count; i++)
-	{
-		if (table->snapshots[i].base.id == id)
-			return &table->snapshots[i].base;
-	}
-	return NULL;
+
+	/* The id of an old commit has no milliseconds. */
+	if (commit == NULL && id > 0 && id <= INT64_MAX / 1000)
+		commit = hudi_timeline_find(table->timeline, id * 1000);
+	if (commit == NULL || commit->order < table->first_snapshot ||
+		table->snapshots[commit->order].base.id != id)
+		return NULL;
+	return &table->snapshots[commit->order].base;
 }
 
 /*
