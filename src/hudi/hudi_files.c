@@ -187,6 +187,7 @@ list_directory(HudiFiles *files, const TreeListing *tree, const char *root, cons
 		{
 			file.size = (int64_t) (entries[i].size & INT64_MAX);
 			file.etag = text_copy_or_null(files->arena, entries[i].etag);
+			file.listed_version = hudi_entry_version(&entries[i]);
 			(void) add_file(files, enter_group(files, text_as_bytes(partition), id), &file);
 		}
 	}

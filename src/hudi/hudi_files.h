@@ -42,6 +42,10 @@ typedef struct HudiFile
 	int64_t		rows;			/* for estimates */
 	HudiAppend *appends;
 	const char *etag;			/* from the listing, or NULL */
+	uint64_t	listed_version; /* see hudi_entry_version() */
+
+	/* One for each of HudiTable.bounded_keys, or NULL if the digest has none */
+	const struct LakeBounds *key_bounds;
 } HudiFile;
 
 /* A commit that changed a file group, and the instant of the slice it changed. */

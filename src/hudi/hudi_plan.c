@@ -184,6 +184,34 @@ add_bytes(int64_t *sum, int64_t bytes)
 		lake_throw(LAKE_ERROR_LIMIT, "files of the Hudi table are too large");
 }
 
+/* The BoundsLookup of a scan's slice.  An older snapshot can have another type for a key. */
+static bool
+find_key_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bounds)
+{
+	SliceScan  *scan = arg;
+	const HudiBoundedKeys *keys = &scan->table->bounded_keys;
+
+	for (int i = 0; i < keys->count; i++)
+	{
+		if (keys->fields[i]->id == field_id && lake_primitive_equal(keys->fields[i]->type, type))
+		{
+			*bounds = scan->slice.base->key_bounds[i];
+			return true;
+		}
+	}
+	return hudi_partition_bounds(&scan->partition, field_id, type, bounds);
+}
+
+/* Do the digest's bounds show that the scan's slice has no matching row?  Logs can add keys. */
+static bool
+is_out_of_bounds(SliceScan *scan, const Predicate *predicate)
+{
+	const HudiSlice *slice = &scan->slice;
+
+	return predicate != NULL && slice->log_count == 0 && slice->base != NULL &&
+		slice->base->key_bounds != NULL && !predicate_may_match(predicate, find_key_bounds, scan);
+}
+
 /* Omits the slices that the snapshot "except", which may be NULL, has too. */
 static const ScanPlan *
 plan_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapshot,
@@ -208,6 +236,11 @@ plan_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapsh
 		if (except != NULL && hudi_slice_is_shared(arena, slice, (const HudiSnapshot *) except))
 			continue;
 		hudi_slice_check(arena, slice);
+		if (is_out_of_bounds(&scan, predicate))
+		{
+			plan->files_skipped_by_bounds++;
+			continue;
+		}
 		lake_array_append(&tasks, slice_task(&scan));
 		plan->task_count++;
 		plan->delete_files += slice->log_count;
@@ -216,7 +249,8 @@ plan_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapsh
 			add_bytes(&plan->bytes_planned, slice->logs[i]->size);
 	}
 	plan->tasks = tasks.items;
-	plan->files_skipped_by_partition = plan->files_total - plan->task_count;
+	plan->files_skipped_by_partition = plan->files_total - plan->task_count -
+		plan->files_skipped_by_bounds;
 	plan->rows_planned = plan->task_count == 0 ? 0 : -1;
 	plan->has_equality_deletes = plan->delete_files > 0;
 	return plan;

@@ -8,8 +8,8 @@
 #include "table/history.h"
 
 /*
- * TableFormat.plan.  Returns one task per file slice, pruned by partition.  Throws
- * the errors of hudi_slice_check() and hudi_merger_create().
+ * TableFormat.plan.  Returns one task per file slice, pruned by partition and by the bounds
+ * of the keys.  Throws the errors of hudi_slice_check() and hudi_merger_create().
  */
 extern const ScanPlan *hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								 const LakeSnapshot *snapshot, PlanRequest *request);

@@ -151,6 +151,7 @@ typedef struct Loader
 	HudiTable  *table;
 	ObjectStore *store;
 	LakeArena  *scratch;
+	const HudiDigest *digest;	/* or NULL */
 	HudiSchemas schemas;
 } Loader;
 
@@ -211,6 +212,8 @@ typedef struct CommitFile
 	uint64_t	version;		/* in the cache */
 	const HudiCommit *commit;	/* NULL until it is read, or if the file is
 								 * empty */
+	bool		is_digested;	/* is it from the digest?  The location is
+								 * then NULL. */
 } CommitFile;
 
 /* Reads a commit into the cache, pinned for holder.  Returns false if the file is gone. */
@@ -230,6 +233,33 @@ read_commit(ObjectStore *store, LakeArena *holder, CommitFile *file)
 	return true;
 }
 
+/* Describes a commit's file, and looks for it in the cache.  storage identifies the table's. */
+static CommitFile
+find_commit_file(LakeArena *holder, ObjectStore *store, const HudiTable *table, uint64_t storage,
+				 const HudiAction *action, uint64_t file_version)
+{
+	CommitFile	file = {
+		.location = action_location(holder, table, action), .version = storage ^ file_version
+	};
+
+	if (store->cache != NULL)
+		file.commit = cache_find(store->cache, holder, commit_kind, file.location, file.version);
+	return file;
+}
+
+const HudiCommit *
+hudi_snapshot_commit(LakeArena *holder, ObjectStore *store, const HudiTable *table,
+					 const HudiSnapshot *snapshot)
+{
+	CommitFile	file = find_commit_file(holder, store, table,
+										lake_store_identify(store, holder, table->base.location),
+										snapshot->commit, snapshot->file_version);
+
+	if (file.commit == NULL)
+		(void) read_commit(store, holder, &file);
+	return file.commit;
+}
+
 /* Returns false if the file is gone.  pinned is NULL for a newer commit. */
 static bool
 load_commit(Loader *loader, CommitFile file, const HudiAction *pinned)
@@ -247,7 +277,10 @@ load_commit(Loader *loader, CommitFile file, const HudiAction *pinned)
 		hudi_files_add_commit(&table->files, commit,
 							  pinned == NULL ? table->timeline->commit_count : pinned->order);
 	if (commit != NULL && pinned != NULL)
+	{
 		describe_snapshot(loader, &table->snapshots[pinned->order], commit);
+		table->undigested_commits += !file.is_digested;
+	}
 	lake_arena_destroy(arena);
 	return exists;
 }
@@ -262,26 +295,26 @@ throw_gone(const HudiTable *table, const HudiAction *commit)
 }
 
 /*
- * Describes the commits of a fresh listing, and finds those that earlier versions have left in the
- * cache.  A name can be used again, after a restore or in other storage, so an entry counts only if
- * the listing shows the same object.
+ * Describes the commits of a fresh listing, and finds those that the digest has, or that earlier
+ * versions have left in the cache.  A name can be used again, after a restore or in other storage,
+ * so an entry counts only if the listing shows the same object.
  */
 static CommitFile *
 find_commit_files(const Loader *loader, const HudiTimeline *listed)
 {
 	LakeArena  *arena = loader->scratch;
-	LakeCache  *cache = loader->store->cache;
 	CommitFile *files = lake_alloc_array(arena, (size_t) listed->commit_count, sizeof *files);
 	uint64_t	storage = lake_store_identify(loader->store, arena, loader->table->base.location);
 
 	for (int i = 0; i < listed->commit_count; i++)
 	{
-		CommitFile *file = &files[i];
+		const HudiAction *action = listed->commits[i];
 
-		file->location = action_location(arena, loader->table, listed->commits[i]);
-		file->version = storage ^ listed->commits[i]->file_version;
-		if (cache != NULL)
-			file->commit = cache_find(cache, arena, commit_kind, file->location, file->version);
+		files[i].commit = hudi_digest_find(loader->digest, action->file_name, action->file_version);
+		files[i].is_digested = files[i].commit != NULL;
+		if (!files[i].is_digested)
+			files[i] = find_commit_file(arena, loader->store, loader->table, storage, action,
+										action->file_version);
 	}
 	return files;
 }
@@ -313,6 +346,7 @@ load_commits(Loader *loader)
 		if (!load_commit(loader, files[i], commit) || commit == NULL)
 			continue;
 		is_loaded[commit->order] = true;
+		table->snapshots[commit->order].file_version = now->commits[i]->file_version;
 		table->snapshots[commit->order].base.timestamp_ms = hudi_commit_time(table->config, now, i);
 	}
 	for (int i = 0; i < pinned->commit_count; i++)
@@ -555,6 +589,42 @@ create_spec(HudiTable *table)
 	table->spec.field_count = names->count;
 }
 
+static bool
+is_partition_field(const HudiConfig *config, const char *name)
+{
+	for (int i = 0; i < config->partition_fields.count; i++)
+	{
+		if (strcmp(config->partition_fields.names[i], name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Chooses the fields of the record key whose bounds mean the same in every snapshot.  That excludes
+ * timestamps, whose unit can be corrected, and fields whose value can come from a directory.
+ */
+static void
+choose_bounded_keys(HudiTable *table)
+{
+	const HudiNames *names = &table->config->key_fields;
+	HudiBoundedKeys *keys = &table->bounded_keys;
+
+	keys->fields = lake_alloc_array(table->base.arena, (size_t) names->count, sizeof *keys->fields);
+	for (int i = 0; i < names->count; i++)
+	{
+		const LakeField *field = lake_schema_find_name(table->base.schema, names->names[i]);
+		LakeTypeKind kind;
+
+		if (field == NULL || is_partition_field(table->config, field->name))
+			continue;
+		kind = field->type->kind;
+		if (kind == LAKE_INT || kind == LAKE_LONG || kind == LAKE_DECIMAL || kind == LAKE_DATE ||
+			kind == LAKE_STRING)
+			keys->fields[keys->count++] = field;
+	}
+}
+
 LakeTable *
 hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 {
@@ -579,6 +649,8 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 										sizeof *table->snapshots);
 	hudi_schemas_init(&loader.schemas, arena, table->config);
 
+	if (table->timeline->commit_count >= HUDI_LONG_TIMELINE)
+		loader.digest = hudi_digest_read(loader.scratch, store, base->location);
 	hudi_files_list(&table->files, arena, store, base->location);
 	load_commits(&loader);
 
@@ -594,6 +666,9 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	link_changed_groups(table);
 	correct_units(&loader);
 	create_spec(table);
+	choose_bounded_keys(table);
+	if (loader.digest != NULL)
+		hudi_digest_set_bounds(loader.digest, &table->bounded_keys, &table->files);
 	lake_arena_destroy(loader.scratch);
 	return base;
 }

@@ -5,6 +5,7 @@
 #define LAKE_HUDI_TABLE_H
 
 #include "hudi/hudi_config.h"
+#include "hudi/hudi_digest.h"
 #include "hudi/hudi_files.h"
 #include "hudi/hudi_listing.h"
 #include "hudi/hudi_schema.h"
@@ -23,6 +24,7 @@ typedef struct HudiSnapshot
 {
 	LakeSnapshot base;
 	const HudiAction *commit;
+	uint64_t	file_version;	/* of that commit when it was read */
 	bool		has_metadata;	/* does the commit list its files? */
 	bool		has_schema_on_read;
 	const HudiSchema *schema;
@@ -62,6 +64,9 @@ typedef struct HudiTable
 	int			first_snapshot; /* earlier ones were archived after locating */
 	HudiFiles	files;
 	LakePartitionSpec spec;		/* the columns whose values directories show */
+	HudiBoundedKeys bounded_keys;
+	int			undigested_commits; /* those with metadata that the digest
+									 * lacks */
 } HudiTable;
 
 /* Like a TableLocator.  Throws like hudi_config_parse() and hudi_listing_get(). */
@@ -83,5 +88,12 @@ extern const HudiListing *hudi_locate_listing(LakeArena *arena, LakeArena *holde
  * or archived since.
  */
 extern LakeTable *hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
+
+/*
+ * Returns the contents of a snapshot's commit, which are valid as long as holder, or NULL if its
+ * file is empty or gone.  Throws like hudi_commit_read().
+ */
+extern const HudiCommit *hudi_snapshot_commit(LakeArena *holder, ObjectStore *store,
+											  const HudiTable *table, const HudiSnapshot *snapshot);
 
 #endif							/* LAKE_HUDI_TABLE_H */

@@ -65,8 +65,8 @@ is_commit(const HudiAction *action)
 									strcmp(action->kind, "replacecommit") == 0);
 }
 
-static uint64_t
-hash_entry(const LakeListEntry *entry)
+uint64_t
+hudi_entry_version(const LakeListEntry *entry)
 {
 	uint64_t	hash = hash_xxh64(&entry->size, sizeof entry->size, (uint64_t) entry->modified_ms);
 
@@ -92,7 +92,7 @@ parse_action(LakeArena *arena, const LakeListEntry *entry, HudiAction *action)
 		return false;
 	action->file_name = lake_strdup(arena, name);
 	action->file_size = (int64_t) entry->size;
-	action->file_version = hash_entry(entry);
+	action->file_version = hudi_entry_version(entry);
 	action->kind = is_pending ? NULL : action->file_name + dot + 1;
 	action->instant = hudi_instant_parse(name, len);
 	action->completed = completion_len == 0 ? action->instant :

@@ -16,7 +16,7 @@ typedef struct HudiAction
 {
 	const char *file_name;
 	int64_t		file_size;
-	uint64_t	file_version;	/* a hash of its size, time and ETag */
+	uint64_t	file_version;	/* see hudi_entry_version() */
 	const char *kind;			/* such as "deltacommit"; NULL if pending */
 	int64_t		instant;
 	int64_t		completed;		/* the instant, if the name has no other time */
@@ -60,6 +60,9 @@ extern int64_t hudi_instant_time(int64_t instant);
 
 /* The inverse of hudi_instant_time(), for the years 1000 to 9999. */
 extern int64_t hudi_instant_at(int64_t time_ms);
+
+/* Returns a hash of the size, time and ETag of a listed file. */
+extern uint64_t hudi_entry_version(const LakeListEntry *entry);
 
 /*
  * Builds a timeline in arena from the listing of its directory, ignoring other

@@ -8,6 +8,7 @@ import itertools
 import json
 import os
 import pathlib
+import re
 import tarfile
 import tempfile
 
@@ -218,3 +219,22 @@ class Writers(harness.LakeTest):
 
 if __name__ == "__main__":
     harness.main()
+
+    def test_digest(self):
+        """It spares a new session the commits, and no statement depends on it."""
+        self.db.run("ALTER FOREIGN TABLE h OPTIONS (SET lock_provider 'none')")
+        count = 0
+        while not any(key.endswith("/digest") for key in self.objects()):
+            self.assertLess(count, 33)
+            self.db.run(INCREMENT)
+            count += 1
+        select = "SELECT ts FROM h WHERE id = 10"
+        self.s3.log.clear()
+        self.assertEqual(self.connect().value(select), self.start + count)
+        self.assertLessEqual(len(re.findall(r"_\d+\.commit\b", str(self.s3.log))), 2)
+
+        rule = self.s3.inject(r"(GET|PUT) .*/digest", "status", status=403, times=None)
+        session = self.connect()
+        session.run(INCREMENT)
+        self.assertEqual(session.value(select), self.start + count + 1)
+        self.assertGreaterEqual(rule.hits, 3)

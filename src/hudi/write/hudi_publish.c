@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "data/sort/packed_row.h"
 #include "data/write/file_metrics.h"
+#include "hudi/write/hudi_digest_writer.h"
 #include "hudi/write/hudi_instant.h"
 #include "hudi/write/hudi_log_writer.h"
 #include "hudi/write/hudi_publish.h"
@@ -465,6 +466,7 @@ publish(HudiPublication *commit, const HudiTable *head)
 	if (routes.has_next || routes.targets.count > 0 || updates->replaced_count > 0)
 	{
 		lake_assert(commit->updates == NULL);
+		hudi_digest_update(routes.arena, options->store, head);
 		updates->instant = hudi_instant_begin(options->store, head, options->writer_options,
 											  changes->removes_all);
 		updates->schema = routes.layout->schema->text;
