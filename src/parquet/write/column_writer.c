@@ -506,6 +506,13 @@ levels_that_fit(const LeafWriter *leaf, const uint16_t *reps,
 		fitting.levels = i;
 		fitting.values = value;
 		fitting.rows++;
+
+		/*
+		 * A page of long lists would otherwise be coded before the first
+		 * check.
+		 */
+		if (leaf->coded && leaf->chunk_values + value >= leaf->next_check)
+			break;
 	}
 	return fitting;
 }

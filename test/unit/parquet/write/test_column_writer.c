@@ -462,6 +462,37 @@ rows_of_lists_do_not_cross_pages(LakeArena *arena)
 	CHECK(parquet_reader_counters(reader)->pages_read <= 2);
 }
 
+/* The dictionary would otherwise get the values of a whole page, which then stays coded. */
+static void
+unique_values_of_long_lists_are_plain(LakeArena *arena)
+{
+	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
+	ParquetField *children[1] = {&file->field};
+	ParquetField list = {
+		.name = "l", .field_id = -1, .shape = PARQUET_LIST,
+		.optional = true, .layout = VECTOR_LIST, .child_count = 1, .children = children
+	};
+	uint32_t	offsets[201];
+	LakeVector	elements = {
+		.layout = VECTOR_I64, .count = 100000, .values = numbers(arena, 100000, 0)
+	};
+	LakeVector *child_vectors[1] = {&elements};
+	LakeVector	vector = {
+		.layout = VECTOR_LIST, .count = 200, .offsets = offsets,
+		.child_count = 1, .children = child_vectors
+	};
+	const LakeVector *columns[1] = {&vector};
+
+	for (uint32_t i = 0; i <= 200; i++)
+		offsets[i] = i * 500;
+	file->fields[0] = &list;
+	file->options.page_bytes = 128 << 10;
+	open_writer(file);
+	parquet_writer_write(file->writer, columns, NULL, 200);
+	end_file(file);
+	CHECK(!list_pages(file, 0)->has_dictionary);
+}
+
 /* ---- row groups and memory ---- */
 
 static void
@@ -636,6 +667,7 @@ static const UnitTest tests[] = {
 	UNIT(an_oversized_value_gets_a_separate_page),
 	UNIT(a_value_above_the_maximum_page_size_is_rejected),
 	UNIT(rows_of_lists_do_not_cross_pages),
+	UNIT(unique_values_of_long_lists_are_plain),
 	UNIT(row_groups_end_at_the_size_limit),
 	UNIT(the_file_size_estimate_is_accurate),
 	UNIT(a_flush_releases_memory),
