@@ -252,14 +252,45 @@ put_list(const ArrayWriter *writer, ArrayElements *elements, int dimension,
 	elements->next += count;
 }
 
+/* Appends a one-dimensional array of numbers without NULLs, directly from its data. */
+static void
+put_numbers(const ArrayWriter *writer, ArrayType *array, VectorBuilder *out)
+{
+	const char *data = ARR_DATA_PTR(array);
+	size_t		count = (size_t) ARR_DIMS(array)[0];
+	VectorBuilder *child;
+
+	vector_append_list(out, (uint32) count);
+	child = vector_child(out, 0);
+	if (writer->element_len == sizeof(int32))
+	{
+		for (size_t i = 0; i < count; i++)
+			memcpy(vector_builder_next(child, sizeof(int32)), data + i * sizeof(int32),
+				   sizeof(int32));
+	}
+	else
+	{
+		for (size_t i = 0; i < count; i++)
+			memcpy(vector_builder_next(child, sizeof(int64)), data + i * sizeof(int64),
+				   sizeof(int64));
+	}
+}
+
 /* Appends an array as a list. */
 static void
 write_array(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
+	ArrayType  *array = DatumGetArrayTypeP(datum);
 	ArrayElements elements;
 
-	open_array(writer->array, datum, &elements);
-	check_shape(writer, elements.array);
+	check_shape(writer, array);
+	if (ARR_NDIM(array) == 1 && !ARR_HASNULL(array) &&
+		datum_writer_copies_numbers(writer->array->element))
+	{
+		put_numbers(writer->array, array, out);
+		return;
+	}
+	open_array(writer->array, PointerGetDatum(array), &elements);
 	if (elements.count == 0)
 		vector_append_list(out, 0);
 	else

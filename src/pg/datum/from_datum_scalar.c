@@ -478,6 +478,13 @@ datum_writer_put_column(const DatumWriter *writer, const Datum *values, const bo
 		PUT_ALL(writer->write)
 }
 
+bool
+datum_writer_copies_numbers(const DatumWriter *writer)
+{
+	return writer->write == write_int || writer->write == write_long ||
+		writer->write == write_float || writer->write == write_double;
+}
+
 /* ---- choosing a writer ---- */
 
 static const struct

@@ -50,4 +50,7 @@ extern void datum_writer_put_row(const ColumnWriter *columns, int count, const D
 extern void datum_writer_put_column(const DatumWriter *writer, const Datum *values,
 									const bool *nulls, uint32 count, VectorBuilder *out);
 
+/* Are the values integers or floats that are stored without a conversion? */
+extern bool datum_writer_copies_numbers(const DatumWriter *writer);
+
 #endif							/* LAKE_FROM_DATUM_SCALAR_H */
