@@ -163,12 +163,20 @@ lock_table(const LakeRelation *relation, RowLockMode mode)
 		throw_unavailable(relation);
 }
 
-/* Can concurrent changes to different rows of one file both commit? */
+/*
+ * Can concurrent changes to different rows of one file both commit?  Deriving the options would be
+ * a large part of a statement that changes one row, so those of the transaction's log are reused.
+ */
 static bool
 conflicts_by_row(const LakeRelation *relation)
 {
-	return relation->table->format->write_options(lake_current_arena(),
-												  relation->table)->conflicts_by_row;
+	const PendingTable *log = pending_find(relation);
+	const LakeTable *table = relation->table;
+
+	if (log != NULL && pending_write_options(log) != NULL &&
+		strcmp(log->relation->table->metadata_location, table->metadata_location) == 0)
+		return pending_write_options(log)->conflicts_by_row;
+	return table->format->write_options(lake_current_arena(), table)->conflicts_by_row;
 }
 
 /*
