@@ -195,11 +195,11 @@ meta_field(const Router *router, int position, uint32_t row)
 }
 
 static bool
-next_keys(Router *router, LakeBatch *batch)
+next_keys(Router *router, TaskReader *reader, LakeBatch *batch)
 {
-	if (!task_reader_next(router->routes->reader, batch))
+	if (!task_reader_next(reader, batch))
 		return false;
-	router->columns[HUDI_META_KEY] = task_reader_column(router->routes->reader, HUDI_META_KEY);
+	router->columns[HUDI_META_KEY] = task_reader_column(reader, HUDI_META_KEY);
 	return true;
 }
 
@@ -215,7 +215,7 @@ choose_key_format(Router *router)
 	{
 		(void) hudi_routes_read(routes, router->arena, &(HudiTarget) {.source = &routes->slices[i]},
 								false);
-		if (!next_keys(router, &batch))
+		if (!next_keys(router, routes->reader, &batch))
 			continue;
 		load_columns(router, keygen->key);
 		router->key.len = 0;
@@ -365,9 +365,8 @@ keeps_key(Router *router, LakeArena *arena, const HudiTarget *target, const KeyS
 		filter = hudi_keys_filter(arena, &router->fields[HUDI_META_KEY], keys);
 	reader = create_reader(router->routes, arena, filter);
 	(void) begin_target(router->routes, reader, arena, target, false);
-	while (task_reader_next(reader, &batch))
+	while (next_keys(router, reader, &batch))
 	{
-		router->columns[HUDI_META_KEY] = task_reader_column(reader, HUDI_META_KEY);
 		for (uint32_t i = 0; i < batch.selected_count; i++)
 		{
 			LakeBytes	key = meta_field(router, HUDI_META_KEY, batch.selection[i]);
@@ -402,7 +401,7 @@ add_old_rows(Router *router, HudiTarget *target)
 	limit = limit < KEY_SET_MAX_BYTES / 2 ? limit : KEY_SET_MAX_BYTES / 2;
 	lake_arena_exempt(arena, limit);
 	(void) hudi_routes_read(router->routes, arena, target, true);
-	while (next_keys(router, &batch))
+	while (next_keys(router, router->routes->reader, &batch))
 	{
 		target->deletes += batch.selected_count;
 		if (target->needs_base && router->staged_rows == 0)
