@@ -394,6 +394,20 @@ find_selected(const LakeRelation *relation, LakeSelector *selector)
 	return maintenance_resolve_selection(relation, selector);
 }
 
+/*
+ * Might the options of a foreign table, as a text array, select a version by ID or by time?  This
+ * is much faster than parsing them, and is asked for every pair of tables.
+ */
+static bool
+may_select_version(Datum options)
+{
+	const struct varlena *array = PG_DETOAST_DATUM_PACKED(options);
+
+	return memmem(VARDATA_ANY(array), VARSIZE_ANY_EXHDR(array), "snapshot=",
+				  strlen("snapshot=")) != NULL ||
+		memmem(VARDATA_ANY(array), VARSIZE_ANY_EXHDR(array), "as_of=", strlen("as_of=")) != NULL;
+}
+
 List *
 maintenance_find_selections(const LakeRelation *relation)
 {
@@ -410,7 +424,7 @@ maintenance_find_selections(const LakeRelation *relation)
 		VersionSelection selection = {form->ftrelid};
 		const char *key;
 
-		if (!is_null && is_lake_server(form->ftserver))
+		if (!is_null && may_select_version(options) && is_lake_server(form->ftserver))
 			options_get_selector(untransformRelOptions(options), &selection.selector);
 		if (selection.selector.kind != LAKE_SELECT_SNAPSHOT &&
 			selection.selector.kind != LAKE_SELECT_TIME)
