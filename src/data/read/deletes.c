@@ -331,15 +331,29 @@ find_or_add_group(DeleteCache *cache, LakeArena *arena,
 	return group;
 }
 
-/* Returns a delete file's number in its group, reading the file if needed. */
+static bool
+has_same_ids(const DeleteFile *a, const DeleteFile *b)
+{
+	return a->equality_count == b->equality_count &&
+		memcmp(a->equality_ids, b->equality_ids, (size_t) a->equality_count * sizeof(int32_t)) == 0;
+}
+
+/*
+ * Returns a delete file's number in its group, reading the file if needed.  Tasks mostly list
+ * their files in the same order, so comparing the path with a guess usually saves hashing it.
+ */
 static uint32_t
 find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
-				  const DeleteFile *deletes)
+				  const DeleteFile *deletes, uint32_t guess)
 {
 	LakeBytes	key = text_as_bytes(deletes->path);
-	uint32_t	number = key_set_find(group->files, key);
+	uint32_t	number;
 	LakeErrorContext error_context;
 
+	if (guess < key_set_count(group->files) &&
+		value_compare_bytes(key_set_get(group->files, guess), key) == 0)
+		return guess;
+	number = key_set_find(group->files, key);
 	if (number != KEY_SET_NONE)
 		return number;
 	lake_context_push(&error_context, "reading delete file", deletes->path);
@@ -364,8 +378,12 @@ load_all_keys(DeleteCache *cache, LakeArena *arena, const ScanTask *task,
 
 		if (file->kind != DELETE_EQUALITY)
 			continue;
-		groups[i] = find_or_add_group(cache, arena, file);
-		numbers[i] = find_or_load_keys(cache, arena, groups[i], file);
+		if (i > 0 && groups[i - 1] != NULL && has_same_ids(task->deletes[i - 1], file))
+			groups[i] = groups[i - 1];
+		else
+			groups[i] = find_or_add_group(cache, arena, file);
+		numbers[i] = find_or_load_keys(cache, arena, groups[i], file,
+									   i > 0 ? numbers[i - 1] + 1 : 0);
 	}
 	deletes->keys = lake_alloc_array(arena, cache->groups.count,
 									 sizeof(TaskKeys));
