@@ -345,29 +345,14 @@ delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 /* ---- listing and checking files ---- */
 
-COMPARE_BY_NUMBER(compare_metrics, FieldMetric, field_id);
-
-static void
-fill_metric(LakeArena *arena, const LakeSchema *schema, const DeltaFile *file, MetricKind kind,
-			FieldMetrics *metrics)
+/* A top-level column */
+typedef struct ListedColumn
 {
-	FieldMetric *fields = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *fields);
-	PackedColumn *columns = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *columns);
-	size_t		count = 0;
+	int32_t		field_id;
+	int			position;
+} ListedColumn;
 
-	stats_unpack(file->stats, 0, schema->field_count, columns);
-	for (int i = 0; i < schema->field_count; i++)
-	{
-		PackedColumn stats = columns[i];
-		FieldMetric metric = {.field_id = schema->fields[i].id, .count = stats.null_count};
-
-		metric.bound = kind == METRIC_LOWER_BOUND ? stats.lower : stats.upper;
-		if (kind == METRIC_NULL_COUNT ? metric.count >= 0 : metric.bound.data != NULL)
-			fields[count++] = metric;
-	}
-	lake_sort(fields, count, sizeof *fields, compare_metrics);
-	*metrics = (FieldMetrics) {count, count == 0 ? NULL : fields};
-}
+COMPARE_BY_NUMBER(compare_columns, ListedColumn, field_id);
 
 /* FileListing.position */
 typedef struct FilePosition
@@ -375,7 +360,48 @@ typedef struct FilePosition
 	const DeltaTable *version;
 	int			next;
 	LakeArena  *scratch;
+	ListedColumn *columns;		/* sorted by field id, as metrics must be */
+	PackedColumn *stats;		/* of the current file, by position */
 } FilePosition;
+
+static FilePosition *
+begin_listing(LakeArena *arena, const DeltaTable *version)
+{
+	const LakeSchema *schema = version->base.schema;
+	size_t		count = (size_t) schema->field_count;
+	FilePosition *at = lake_alloc(arena, sizeof *at);
+
+	at->version = version;
+	at->scratch = lake_arena_create(arena, "Delta file");
+	at->columns = lake_alloc_array(arena, count, sizeof *at->columns);
+	at->stats = lake_alloc_array(arena, count, sizeof *at->stats);
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		at->columns[i].field_id = schema->fields[i].id;
+		at->columns[i].position = i;
+	}
+	lake_sort(at->columns, count, sizeof *at->columns, compare_columns);
+	return at;
+}
+
+static void
+fill_metric(const FilePosition *at, MetricKind kind, FieldMetrics *metrics)
+{
+	int			field_count = at->version->base.schema->field_count;
+	FieldMetric *fields = lake_alloc_array(at->scratch, (size_t) field_count, sizeof *fields);
+	size_t		count = 0;
+
+	for (int i = 0; i < field_count; i++)
+	{
+		const PackedColumn *stats = &at->stats[at->columns[i].position];
+		FieldMetric metric = {.field_id = at->columns[i].field_id, .count = stats->null_count};
+
+		metric.bound = kind == METRIC_LOWER_BOUND ? stats->lower : stats->upper;
+		if (kind == METRIC_NULL_COUNT ? metric.count >= 0 : metric.bound.data != NULL)
+			fields[count++] = metric;
+	}
+	*metrics = (FieldMetrics) {count, count == 0 ? NULL : fields};
+}
 
 void
 delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
@@ -388,19 +414,17 @@ delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	ScanTask	task;
 
 	if (at == NULL)
-	{
-		at = lake_alloc(arena, sizeof *at);
-		at->version = version_of(arena, table, store, snapshot);
-		at->scratch = lake_arena_create(arena, "Delta file");
-	}
+		at = begin_listing(arena, version_of(arena, table, store, snapshot));
 	listing->position = at->next < at->version->file_count ? at : NULL;
 	if (listing->position == NULL)
 		return;
 	lake_check_interrupts();
 	file = &at->version->files[at->next++];
 	task = make_task(at->version, file);
+	if (listing->wants_data)
+		stats_unpack(file->stats, 0, at->version->base.schema->field_count, at->stats);
 	for (size_t i = 0; listing->wants_data && i < sizeof kinds / sizeof *kinds; i++)
-		fill_metric(at->scratch, at->version->base.schema, file, kinds[i], &metrics[kinds[i]]);
+		fill_metric(at, kinds[i], &metrics[kinds[i]]);
 	file_listing_add_task(listing, &task, metrics);
 	lake_arena_reset(at->scratch);
 }
