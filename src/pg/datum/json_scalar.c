@@ -151,38 +151,46 @@ json_set_uuid(JsonbValue *json, const uint8 uuid[16])
 	set_text(json, text);
 }
 
-/* Formats days since 1970 as YYYY-MM-DD, and returns the length. */
-static int
-format_date(char *out, size_t size, int64 days)
+/* Formats days since 1970 as YYYY-MM-DD, and returns the end of the text. */
+static char *
+format_date(char *out, int64 days)
 {
 	int64_t		year;
 	int			month;
 	int			day;
 
 	text_civil_from_days(days, &year, &month, &day);
-	return snprintf(out, size, "%s%04lld-%02d-%02d", year < 0 ? "-" : "",
-					(long long) (year < 0 ? -year : year), month, day);
+	if (year < 0)
+		*out++ = '-';
+	out = pg_ultostr_zeropad(out, (uint32) (year < 0 ? -year : year), 4);
+	*out++ = '-';
+	out = pg_ultostr_zeropad(out, month, 2);
+	*out++ = '-';
+	return pg_ultostr_zeropad(out, day, 2);
 }
 
-/* Formats a time of day, given in units of 10^-digits seconds. */
-static void
-format_time(char *out, size_t size, int64 ticks, int digits)
+/* Likewise for a time of day, given in units of 10^-digits seconds. */
+static char *
+format_time(char *out, int64 ticks, int digits)
 {
 	int64		unit = 1;
-	int64		seconds;
-	int			len;
+	uint32		seconds;
 
 	for (int i = 0; i < digits; i++)
 		unit *= 10;
-	seconds = ticks / unit;
-	len = snprintf(out, size, "%02d:%02d:%02d", (int) (seconds / 3600),
-				   (int) (seconds / 60 % 60), (int) (seconds % 60));
+	seconds = (uint32) (ticks / unit);
+	out = pg_ultostr_zeropad(out, seconds / 3600, 2);
+	*out++ = ':';
+	out = pg_ultostr_zeropad(out, seconds / 60 % 60, 2);
+	*out++ = ':';
+	out = pg_ultostr_zeropad(out, seconds % 60, 2);
 	if (ticks % unit == 0)
-		return;
-	len += snprintf(out + len, size - len, ".%0*lld", digits,
-					(long long) (ticks % unit));
-	while (out[len - 1] == '0')
-		out[--len] = '\0';
+		return out;
+	*out++ = '.';
+	out = pg_ultostr_zeropad(out, (uint32) (ticks % unit), digits);
+	while (out[-1] == '0')
+		out--;
+	return out;
 }
 
 void
@@ -190,7 +198,7 @@ json_set_date(JsonbValue *json, int64 days)
 {
 	char		text[48];
 
-	format_date(text, sizeof text, days);
+	*format_date(text, days) = '\0';
 	set_text(json, text);
 }
 
@@ -203,7 +211,7 @@ json_set_time(JsonbValue *json, int64 usecs)
 		lake_throw(LAKE_ERROR_DATETIME,
 				   "time of %lld microseconds is out of range",
 				   (long long) usecs);
-	format_time(text, sizeof text, usecs, 6);
+	*format_time(text, usecs, 6) = '\0';
 	set_text(json, text);
 }
 
@@ -214,13 +222,12 @@ json_set_timestamp(JsonbValue *json, int64 ticks, int digits, bool zone)
 		USECS_PER_DAY * 1000 : USECS_PER_DAY;
 	int64		day = bits_floor_div(ticks, ticks_per_day);
 	char		text[96];
-	int			len;
+	char	   *end = format_date(text, day);
 
-	len = format_date(text, sizeof text, day);
-	text[len++] = 'T';
-	format_time(text + len, sizeof text - len, ticks - day * ticks_per_day,
-				digits);
-	set_text(json, zone ? psprintf("%s+00:00", text) : text);
+	*end++ = 'T';
+	end = format_time(end, ticks - day * ticks_per_day, digits);
+	strlcpy(end, zone ? "+00:00" : "", sizeof text - (end - text));
+	set_text(json, text);
 }
 
 void
