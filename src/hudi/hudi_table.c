@@ -60,39 +60,31 @@ read_properties(LakeArena *arena, ObjectStore *store, const char *location)
 }
 
 /*
- * Unless identity is NULL, mixes the version of the newest commit's object into it.  A table that
- * is copied again can repeat all names and sizes, and must not be found in the metadata cache.
+ * Returns a hash of the version of the newest commit's object.  A table that is copied again can
+ * repeat all names and sizes, and must not be found in the metadata cache.
  */
-static const HudiTimeline *
-list_timeline(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config,
-			  uint64_t *identity)
+static uint64_t
+identify_head(const HudiListing *listing)
 {
-	const HudiTimeline *timeline;
-	LakeListEntry *entries = NULL;
-	size_t		count;
+	const HudiTimeline *timeline = listing->timeline;
 
-	if (!lake_store_list(store, arena, lake_printf(arena, "%s/%s", location, config->timeline_path),
-						 &entries, &count))
-		count = 0;
-	timeline = hudi_timeline_create(arena, entries, count);
-	if (identity == NULL || timeline->commit_count == 0)
-		return timeline;
-	for (const LakeListEntry *entry = entries; entry < entries + count; entry++)
+	for (size_t i = 0; timeline->commit_count > 0 && i < listing->count; i++)
 	{
+		const LakeListEntry *entry = &listing->entries[i];
+
 		if (entry->etag != NULL &&
 			strcmp(entry->name, timeline->commits[timeline->commit_count - 1]->file_name) == 0)
-			*identity ^= hash_xxh64(entry->etag, strlen(entry->etag),
-									(uint64_t) entry->modified_ms);
+			return hash_xxh64(entry->etag, strlen(entry->etag), (uint64_t) entry->modified_ms);
 	}
-	return timeline;
+	return 0;
 }
 
-bool
-hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
-			TableHandle *handle)
+const HudiListing *
+hudi_locate_listing(LakeArena *arena, LakeArena *holder, ObjectStore *store, const char *location,
+					bool read_optimized, bool may_reuse, TableHandle *handle)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "Hudi timeline");
-	char	   *root = lake_strdup(scratch, location);
+	char	   *root = lake_strdup(holder, location);
+	const HudiListing *listing;
 	const HudiTimeline *timeline;
 	const char *properties;
 	uint64_t	identity;
@@ -100,12 +92,14 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 
 	for (size_t len = strlen(root); len > 1 && root[len - 1] == '/'; len--)
 		root[len - 1] = '\0';
-	properties = read_properties(scratch, store, root);
+	properties = read_properties(holder, store, root);
 	if (properties == NULL)
-		return false;
-	identity = lake_store_identify(store, scratch, root);
-	timeline = list_timeline(scratch, store, root, hudi_config_parse(scratch, properties),
-							 &identity);
+		return NULL;
+	identity = lake_store_identify(store, holder, root);
+	listing = hudi_listing_get(holder, store, root, hudi_config_parse(holder, properties),
+							   may_reuse);
+	timeline = listing->timeline;
+	identity ^= identify_head(listing);
 	buffer_init(&text, arena);
 	buffer_printf(&text, "%d %llx\n", read_optimized, (unsigned long long) identity);
 	for (int i = 0; i < timeline->action_count; i++)
@@ -115,8 +109,19 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 	handle->metadata = buffer_cstring(&text);
 	handle->location = lake_printf(arena, "%s#%llx", root,
 								   (unsigned long long) hash_xxh64(text.data, text.len, 0));
+	return listing;
+}
+
+bool
+hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
+			TableHandle *handle)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "Hudi timeline");
+	bool		exists = hudi_locate_listing(arena, scratch, store, location, read_optimized,
+											 true, handle) != NULL;
+
 	lake_arena_destroy(scratch);
-	return true;
+	return exists;
 }
 
 static void
@@ -146,6 +151,7 @@ typedef struct Loader
 	HudiTable  *table;
 	ObjectStore *store;
 	LakeArena  *scratch;
+	const HudiDigest *digest;	/* or NULL */
 	HudiSchemas schemas;
 } Loader;
 
@@ -206,6 +212,8 @@ typedef struct CommitFile
 	uint64_t	version;		/* in the cache */
 	const HudiCommit *commit;	/* NULL until it is read, or if the file is
 								 * empty */
+	bool		is_digested;	/* is it from the digest?  The location is
+								 * then NULL. */
 } CommitFile;
 
 /* Reads a commit into the cache, pinned for holder.  Returns false if the file is gone. */
@@ -225,6 +233,33 @@ read_commit(ObjectStore *store, LakeArena *holder, CommitFile *file)
 	return true;
 }
 
+/* Describes a commit's file, and looks for it in the cache.  storage identifies the table's. */
+static CommitFile
+find_commit_file(LakeArena *holder, ObjectStore *store, const HudiTable *table, uint64_t storage,
+				 const HudiAction *action, uint64_t file_version)
+{
+	CommitFile	file = {
+		.location = action_location(holder, table, action), .version = storage ^ file_version
+	};
+
+	if (store->cache != NULL)
+		file.commit = cache_find(store->cache, holder, commit_kind, file.location, file.version);
+	return file;
+}
+
+const HudiCommit *
+hudi_snapshot_commit(LakeArena *holder, ObjectStore *store, const HudiTable *table,
+					 const HudiSnapshot *snapshot)
+{
+	CommitFile	file = find_commit_file(holder, store, table,
+										lake_store_identify(store, holder, table->base.location),
+										snapshot->commit, snapshot->file_version);
+
+	if (file.commit == NULL)
+		(void) read_commit(store, holder, &file);
+	return file.commit;
+}
+
 /* Returns false if the file is gone.  pinned is NULL for a newer commit. */
 static bool
 load_commit(Loader *loader, CommitFile file, const HudiAction *pinned)
@@ -242,7 +277,10 @@ load_commit(Loader *loader, CommitFile file, const HudiAction *pinned)
 		hudi_files_add_commit(&table->files, commit,
 							  pinned == NULL ? table->timeline->commit_count : pinned->order);
 	if (commit != NULL && pinned != NULL)
+	{
 		describe_snapshot(loader, &table->snapshots[pinned->order], commit);
+		table->undigested_commits += !file.is_digested;
+	}
 	lake_arena_destroy(arena);
 	return exists;
 }
@@ -257,26 +295,26 @@ throw_gone(const HudiTable *table, const HudiAction *commit)
 }
 
 /*
- * Describes the commits of a fresh listing, and finds those that earlier versions have left in the
- * cache.  A name can be used again, after a restore or in other storage, so an entry counts only if
- * the listing shows the same object.
+ * Describes the commits of a fresh listing, and finds those that the digest has, or that earlier
+ * versions have left in the cache.  A name can be used again, after a restore or in other storage,
+ * so an entry counts only if the listing shows the same object.
  */
 static CommitFile *
 find_commit_files(const Loader *loader, const HudiTimeline *listed)
 {
 	LakeArena  *arena = loader->scratch;
-	LakeCache  *cache = loader->store->cache;
 	CommitFile *files = lake_alloc_array(arena, (size_t) listed->commit_count, sizeof *files);
 	uint64_t	storage = lake_store_identify(loader->store, arena, loader->table->base.location);
 
 	for (int i = 0; i < listed->commit_count; i++)
 	{
-		CommitFile *file = &files[i];
+		const HudiAction *action = listed->commits[i];
 
-		file->location = action_location(arena, loader->table, listed->commits[i]);
-		file->version = storage ^ listed->commits[i]->file_version;
-		if (cache != NULL)
-			file->commit = cache_find(cache, arena, commit_kind, file->location, file->version);
+		files[i].commit = hudi_digest_find(loader->digest, action->file_name, action->file_version);
+		files[i].is_digested = files[i].commit != NULL;
+		if (!files[i].is_digested)
+			files[i] = find_commit_file(arena, loader->store, loader->table, storage, action,
+										action->file_version);
 	}
 	return files;
 }
@@ -287,8 +325,8 @@ load_commits(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiTimeline *pinned = table->timeline;
-	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location,
-											table->config, NULL);
+	const HudiTimeline *now = hudi_listing_get(loader->scratch, loader->store,
+											   table->base.location, table->config, true)->timeline;
 	const CommitFile *files = find_commit_files(loader, now);
 	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count,
 											 sizeof *is_loaded);
@@ -308,6 +346,7 @@ load_commits(Loader *loader)
 		if (!load_commit(loader, files[i], commit) || commit == NULL)
 			continue;
 		is_loaded[commit->order] = true;
+		table->snapshots[commit->order].file_version = now->commits[i]->file_version;
 		table->snapshots[commit->order].base.timestamp_ms = hudi_commit_time(table->config, now, i);
 	}
 	for (int i = 0; i < pinned->commit_count; i++)
@@ -441,6 +480,49 @@ link_snapshots(Loader *loader)
 	table->base.schema_count = (int) loader->schemas.by_text.count;
 }
 
+static void
+add_changed_group(HudiTable *table, int order, size_t position)
+{
+	HudiSnapshot *snapshot;
+	HudiChangedGroup *changed;
+
+	if (order <= 0 || order >= table->timeline->commit_count)
+		return;
+	snapshot = &table->snapshots[order];
+	if (snapshot->changed_groups != NULL && snapshot->changed_groups->position == position)
+		return;
+	changed = lake_alloc(table->base.arena, sizeof *changed);
+	changed->next = snapshot->changed_groups;
+	changed->position = position;
+	snapshot->changed_groups = changed;
+}
+
+/*
+ * Gives each snapshot the groups that its commit has written or replaced.  A log file also
+ * belongs to the commit in its name, even if that does not list it.
+ */
+static void
+link_changed_groups(HudiTable *table)
+{
+	for (size_t i = 0; i < table->files.count; i++)
+	{
+		const HudiGroup *group = table->files.groups[i];
+
+		lake_check_interrupts();
+		add_changed_group(table, group->replaced_at, i);
+		for (const HudiSuccessor *next = group->successors; next != NULL; next = next->next)
+			add_changed_group(table, next->order, i);
+		for (const HudiFile *file = group->files; file != NULL; file = file->next)
+		{
+			const HudiAction *commit = file->is_log ?
+				hudi_timeline_find(table->timeline, file->instant) : NULL;
+
+			if (commit != NULL)
+				add_changed_group(table, commit->order, i);
+		}
+	}
+}
+
 /*
  * Gives older fields the unit of their newest type, which is recorded by field id.
  * The commits that wrote mislabeled files can have the same wrong label.
@@ -507,6 +589,42 @@ create_spec(HudiTable *table)
 	table->spec.field_count = names->count;
 }
 
+static bool
+is_partition_field(const HudiConfig *config, const char *name)
+{
+	for (int i = 0; i < config->partition_fields.count; i++)
+	{
+		if (strcmp(config->partition_fields.names[i], name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Chooses the fields of the record key whose bounds mean the same in every snapshot.  That excludes
+ * timestamps, whose unit can be corrected, and fields whose value can come from a directory.
+ */
+static void
+choose_bounded_keys(HudiTable *table)
+{
+	const HudiNames *names = &table->config->key_fields;
+	HudiBoundedKeys *keys = &table->bounded_keys;
+
+	keys->fields = lake_alloc_array(table->base.arena, (size_t) names->count, sizeof *keys->fields);
+	for (int i = 0; i < names->count; i++)
+	{
+		const LakeField *field = lake_schema_find_name(table->base.schema, names->names[i]);
+		LakeTypeKind kind;
+
+		if (field == NULL || is_partition_field(table->config, field->name))
+			continue;
+		kind = field->type->kind;
+		if (kind == LAKE_INT || kind == LAKE_LONG || kind == LAKE_DECIMAL || kind == LAKE_DATE ||
+			kind == LAKE_STRING)
+			keys->fields[keys->count++] = field;
+	}
+}
+
 LakeTable *
 hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 {
@@ -531,6 +649,8 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 										sizeof *table->snapshots);
 	hudi_schemas_init(&loader.schemas, arena, table->config);
 
+	if (table->timeline->commit_count >= HUDI_LONG_TIMELINE)
+		loader.digest = hudi_digest_read(loader.scratch, store, base->location);
 	hudi_files_list(&table->files, arena, store, base->location);
 	load_commits(&loader);
 
@@ -543,8 +663,12 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	base->objects = hudi_files_versions(&table->files, base->location, &base->object_count);
 	object_versions_declare(store, base->objects, base->object_count);
 	link_snapshots(&loader);
+	link_changed_groups(table);
 	correct_units(&loader);
 	create_spec(table);
+	choose_bounded_keys(table);
+	if (loader.digest != NULL)
+		hudi_digest_set_bounds(loader.digest, &table->bounded_keys, &table->files);
 	lake_arena_destroy(loader.scratch);
 	return base;
 }
