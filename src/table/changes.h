@@ -350,11 +350,12 @@ struct WriteOptions
 	const ColumnWriteOptions *columns;	/* ascending by field id */
 
 	/*
-	 * The ids in "schema" of columns by which rows are looked up.  Formats
-	 * leave these to their caller.
+	 * The ids in "schema" of columns by which rows are looked up, and whether
+	 * other lookups are expected.  Formats leave these to their caller.
 	 */
 	int			key_count;
 	const int32_t *key_ids;
+	bool		wants_short_pages;	/* see ParquetWriterOptions */
 	/* write.{delete,update,merge}.{mode,isolation-level} */
 	ChangeMode	delete_mode;
 	ChangeMode	update_mode;

@@ -36,6 +36,9 @@
 #define COLUMN_BYTES (512.0 * 1024)
 #define LARGE_VALUE_BYTES 512
 
+/* Batches for shorter pages than this would cost more than they save. */
+#define MIN_SPARSE_ROWS 256
+
 /* ---- byte ranges ---- */
 
 /*
@@ -328,11 +331,28 @@ batch_limit(const TaskReader *reader)
 	return (uint32_t) ceil(rows);
 }
 
+/*
+ * Shortens a batch to one page while few rows are selected, so that the other columns can skip the
+ * pages without any.  This is exact for pages of equal length, and otherwise an approximation.
+ */
+static uint32_t
+sparse_limit(const TaskReader *reader, uint32_t limit)
+{
+	uint32_t	rows;
+
+	if (!reader->is_sparse || reader->parquet == NULL)
+		return limit;
+	rows = parquet_reader_page_rows(reader->parquet);
+	if (rows < MIN_SPARSE_ROWS || rows > limit / 2)
+		return limit;
+	return rows - (uint32_t) (reader->next_row % rows);
+}
+
 static void
 begin_batch(TaskReader *reader)
 {
 	int64_t		left = readable_end(reader) - reader->next_row;
-	uint32_t	limit = batch_limit(reader);
+	uint32_t	limit = sparse_limit(reader, batch_limit(reader));
 
 	reader->batch_start = reader->next_row;
 	reader->batch_rows = left < limit ? (uint32_t) left : limit;

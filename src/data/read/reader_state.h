@@ -75,6 +75,7 @@ struct TaskReader
 	uint32_t	batch_rows;
 	LakeBatch	batch;			/* as last returned */
 	bool		has_mask;		/* is mask valid for this batch? */
+	bool		is_sparse;		/* did the last batch keep hardly any rows? */
 
 	/* Arrays of BATCH_MAX_ROWS, which are initialized only as far as needed */
 	uint32_t   *identity;		/* 0, 1, 2 and so on, below identity_rows */

@@ -30,6 +30,9 @@
 #include "parquet/read/parquet_reader.h"
 #include "runtime/assertion.h"
 
+/* A batch is sparse if at most one in this many rows is selected. */
+#define SPARSE_ROWS 512
+
 TaskReader *
 task_reader_create(LakeArena *arena, const TaskReaderOptions *options)
 {
@@ -344,6 +347,7 @@ next_batch(TaskReader *reader, LakeBatch *batch)
 				return false;
 		}
 		batch->selected_count = reader_select_rows(reader, &batch->selection);
+		reader->is_sparse = batch->selected_count <= reader->batch_rows / SPARSE_ROWS;
 	} while (batch->selected_count == 0);
 	batch->row_count = reader->batch_rows;
 	batch->first_position = reader_batch_position(reader);

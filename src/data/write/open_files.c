@@ -85,6 +85,7 @@ set_parquet_options(OpenFiles *set)
 			.codec = write->codec, .level = write->level,
 			.row_group_bytes = write->row_group_bytes,
 			.page_bytes = write->page_bytes, .page_rows = write->page_rows,
+			.wants_short_pages = write->wants_short_pages,
 			.dictionary_bytes = write->dictionary_bytes,
 			.created_by = write->created_by,
 			.metadata_count = write->footer_entry.key == NULL ? 0 : 1,

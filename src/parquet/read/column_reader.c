@@ -393,6 +393,8 @@ leaf_open(LeafReader *leaf)
 	leaf->unread -= header->value_count;
 	leaf->peeked = false;
 	leaf->left = header->value_count;
+	if (leaf->unread > 0)
+		leaf->page_levels = header->value_count;
 	leaf->next_page++;
 	leaf->counters->pages_read++;
 	if (leaf->is_counted && leaf->skipped > 0)

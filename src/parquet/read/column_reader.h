@@ -56,6 +56,7 @@ typedef struct LeafReader
 	Page	   *page;
 	Page	   *retired;		/* earlier pages the vector points into */
 	uint32_t	left;			/* levels not yet decoded in this page */
+	uint32_t	page_levels;	/* of the last page that did not end a chunk */
 	LevelDecoder rep;
 	LevelDecoder def;
 	bool		coded;

@@ -193,6 +193,23 @@ parquet_reader_leaf_width(const ParquetReader *reader)
 	return rows > 0 ? reader->widest_bytes / (double) rows : 0;
 }
 
+uint32_t
+parquet_reader_page_rows(const ParquetReader *reader)
+{
+	uint32_t	fewest = UINT32_MAX;
+
+	for (int i = 0; i < reader->column_count; i++)
+	{
+		const Column *column = &reader->columns[i];
+		uint32_t	rows = column->node->field.shape == PARQUET_PRIMITIVE ?
+			column->leaves->page_levels : 0;
+
+		if (rows > 0 && rows < fewest)
+			fewest = rows;
+	}
+	return fewest;
+}
+
 /*
  * Advances a column's position by count rows and returns the column.  Throws
  * INTERNAL if that would pass the end of the row group.

@@ -69,6 +69,12 @@ extern double parquet_reader_row_width(const ParquetReader *reader);
 extern double parquet_reader_leaf_width(const ParquetReader *reader);
 
 /*
+ * Estimates the rows in a page of the primitive column whose pages are shortest, from those that
+ * were read last.  Returns UINT32_MAX if nothing is known.
+ */
+extern uint32_t parquet_reader_page_rows(const ParquetReader *reader);
+
+/*
  * Reads the next count rows of a column.  The vector belongs to the reader and
  * is valid until that column is next read or skipped, or another row group
  * begins.  Its dictionaries remain valid until another row group begins.

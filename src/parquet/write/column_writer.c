@@ -38,6 +38,9 @@ static const uint32_t max_new_percent[] = {97, 90, 80, 60, 40, 30, 20};
 /* largest input dictionary to map; zeroing a larger map costs too much */
 #define MAX_MAPPED		65536
 
+/* the rows of the page that decides whether a chunk gets short ones */
+#define TRIAL_PAGE_ROWS	(4 * SHORT_PAGE_ROWS)
+
 #define LAST_RATE		(sizeof(max_new_percent) / sizeof(max_new_percent[0]) - 1)
 
 static size_t
@@ -80,6 +83,8 @@ leaf_writer_begin(LeafWriter *leaf)
 	leaf->coded_pages = 0;
 	leaf->next_trial = 0;
 	leaf->integer_mode = false;
+	leaf->page_length = options->wants_short_pages && leaf->path_length == 1 &&
+		leaf->kind == KIND_BYTES ? PAGES_ON_TRIAL : PAGES_LONG;
 	leaf->blocks = NULL;
 	leaf->last_block = &leaf->blocks;
 	lake_array_init(&leaf->pages, leaf->arena);
@@ -278,16 +283,35 @@ is_dictionary_inefficient(LeafWriter *leaf)
 	return added * 100 > values * max_new_percent[rate];
 }
 
+/*
+ * Returns the number of rows at which the current page is full.  The page can have more if it has
+ * just lost its dictionary.  Codes are quick to decompress, so their pages stay long.
+ */
+static uint32_t
+page_row_limit(const LeafWriter *leaf)
+{
+	size_t		rows = leaf->page_length == PAGES_SHORT ? SHORT_PAGE_ROWS : TRIAL_PAGE_ROWS;
+
+	if (leaf->coded || leaf->page_length == PAGES_LONG)
+		return leaf->options->page_rows;
+	return (uint32_t) min_size(rows - (size_t) leaf->chunk_rows % SHORT_PAGE_ROWS,
+							   leaf->options->page_rows);
+}
+
 /* After adding rows, drop an inefficient dictionary and finish a full page. */
 static void
 check_page_and_dictionary(LeafWriter *leaf)
 {
+	uint32_t	rows = leaf->page_rows;
+
 	if (leaf->coded && leaf->chunk_values >= leaf->next_check &&
 		is_dictionary_inefficient(leaf))
 		abandon_dictionary(leaf);
-	if (leaf->page_rows >= leaf->options->page_rows ||
-		page_size(leaf) >= leaf->options->page_bytes)
-		page_finish(leaf);
+	if (leaf->page_rows < page_row_limit(leaf) && page_size(leaf) < leaf->options->page_bytes)
+		return;
+	page_finish(leaf);
+	if (!leaf->coded && leaf->page_length == PAGES_ON_TRIAL)
+		leaf->page_length = page_may_be_divided(leaf, rows) ? PAGES_SHORT : PAGES_LONG;
 }
 
 /* ---- rows of flat columns ---- */
@@ -325,7 +349,8 @@ static uint32_t
 rows_that_fit(const LeafWriter *leaf, const LakeVector *vector,
 			  const uint32_t *selection, uint32_t first, uint32_t count)
 {
-	uint32_t	left = leaf->options->page_rows - leaf->page_rows;
+	uint32_t	limit = page_row_limit(leaf);
+	uint32_t	left = limit > leaf->page_rows ? limit - leaf->page_rows : 0;
 	size_t		used = page_size(leaf);
 	size_t		available = leaf->options->page_bytes > used ?
 		leaf->options->page_bytes - used : 0;

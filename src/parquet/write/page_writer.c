@@ -34,6 +34,10 @@
 #define TRIAL_INTERVAL	32
 #define MIN_TRIAL_BYTES	32768
 
+/* See page_may_be_divided(). */
+#define MIN_DIVIDED_ROW_BYTES	24
+#define MAX_GROWTH_PERCENT		5
+
 /* ---- size estimates ---- */
 
 /* Width 0 is valid for a one-value dictionary, but some readers reject it. */
@@ -412,6 +416,30 @@ page_finish(LeafWriter *leaf)
 		leaf->defs = NULL;
 		leaf->level_capacity = 0;
 	}
+}
+
+/*
+ * The codec builds its tables for each page, which would slow down scans of narrow values.  Hashes
+ * and tokens compress equally well in short pages, but prose does not, so the page is compressed
+ * again in pieces.
+ */
+bool
+page_may_be_divided(LeafWriter *leaf, uint32_t rows)
+{
+	const LakeBuffer *page = &leaf->workspace->page;
+	LakeBuffer *packed = &leaf->workspace->packed;
+	size_t		pieces = rows / SHORT_PAGE_ROWS;
+	size_t		whole = packed->len;
+
+	if (pieces < 2 || page->len / rows < MIN_DIVIDED_ROW_BYTES)
+		return false;
+	if (leaf->codec == CODEC_NONE)
+		return true;
+	packed->len = 0;
+	for (size_t i = 0; i < pieces; i++)
+		codec_compress_append(leaf->workspace->context, leaf->codec, leaf->options->level,
+							  page->data + i * (page->len / pieces), page->len / pieces, packed);
+	return packed->len <= whole + whole * MAX_GROWTH_PERCENT / 100;
 }
 
 void

@@ -25,6 +25,12 @@ extern size_t page_size(const LeafWriter *leaf);
 extern void page_finish(LeafWriter *leaf);
 
 /*
+ * Would the plain page that has just been finished, which has this many rows, take little more
+ * space and time as several short ones?
+ */
+extern bool page_may_be_divided(LeafWriter *leaf, uint32_t rows);
+
+/*
  * Prepends the dictionary page to leaf->blocks, after the last data page has
  * been finished. Throws LIMIT if the page is too large.
  */

@@ -35,6 +35,7 @@ typedef struct ParquetWriterOptions
 	uint64_t	row_group_bytes;	/* target size after compression */
 	size_t		page_bytes;		/* target size before compression */
 	uint32_t	page_rows;		/* maximum rows per page */
+	bool		wants_short_pages;	/* for strings, where they cost little? */
 	size_t		dictionary_bytes;	/* size limit per dictionary; 0 disables
 									 * dictionaries */
 	const char *created_by;

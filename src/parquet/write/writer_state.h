@@ -56,6 +56,17 @@ typedef struct PageBlock
 	uint8_t		bytes[];
 } PageBlock;
 
+/* Reading one row decompresses a page of each column, so lookups need short pages. */
+#define SHORT_PAGE_ROWS 1024
+
+/* The length of a chunk's plain pages */
+typedef enum PageLength
+{
+	PAGES_LONG,					/* as long as the options allow */
+	PAGES_ON_TRIAL,				/* the next one decides */
+	PAGES_SHORT					/* they end at multiples of SHORT_PAGE_ROWS */
+} PageLength;
+
 typedef struct LeafWriter
 {
 	const ParquetField *field;	/* private copy, with layout and leaf set */
@@ -100,6 +111,7 @@ typedef struct LeafWriter
 	LakeCodec	codec;			/* of the chunk, chosen with its first page */
 	uint32_t	next_trial;		/* page_count at which to compare codec modes */
 	bool		integer_mode;	/* did the integer mode win the last trial? */
+	PageLength	page_length;
 	PageBlock  *blocks;
 	PageBlock **last_block;
 	LAKE_ARRAY(PageRecord) pages;

@@ -88,5 +88,8 @@ write_options_with_keys(const LakeRelation *relation, const LakeTable *version)
 	write->key_ids = ids = palloc_array(int32, list_length(columns));
 	foreach_int(id, columns)
 		ids[write->key_count++] = id;
+
+	/* A replica's queries were written for a table with indexes. */
+	write->wants_short_pages = relation->is_replica;
 	return write;
 }
