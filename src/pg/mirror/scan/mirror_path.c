@@ -23,6 +23,7 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/mirror/cold/cold_keys.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/scan/lake_exclusion.h"
 #include "pg/mirror/scan/mirror_path.h"
@@ -105,7 +106,7 @@ is_lookup_by_key(const RelOptInfo *rel, const Mirror *mirror)
 {
 	List	   *key = mirror->has_key ? mirror_columns(mirror->queue) : NIL;
 
-	if (list_length(key) > 1)
+	if (list_length(key) > 1 && mirror->tiering_column != NULL)
 		key = list_delete(key, makeString(pstrdup(mirror->tiering_column)));
 	foreach_node(String, name, key)
 	{
@@ -122,6 +123,28 @@ has_key_boundary(const RelOptInfo *rel)
 	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
 	{
 		if (lake_key_boundary(info->clause) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Do the quals give another unique column of the source?  The boundary then depends on it. */
+static bool
+is_lookup_by_unique_column(const RelOptInfo *rel, const Mirror *mirror)
+{
+	if (!has_key_boundary(rel))
+		return false;
+	foreach_ptr(const ColdKey, key, cold_keys_of(mirror->source, mirror->source))
+	{
+		const Var  *column;
+
+		if (!OidIsValid(key->index) || key->predicate != NULL || list_length(key->parts) != 1 ||
+			bms_membership(key->columns) != BMS_SINGLETON)
+			continue;
+		column = (const Var *) ((const KeyPart *) linitial(key->parts))->value;
+		if (IsA(column, Var) &&
+			has_equality(rel, get_attnum(mirror->target,
+										 get_attname(mirror->source, column->varattno, false))))
 			return true;
 	}
 	return false;
@@ -164,11 +187,20 @@ prepare_old_rows(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan, const Mirro
 {
 	plan->need = NEED_POSSIBLE;
 	plan->is_unavailable = is_lookup_by_key(rel, mirror) || wants_first_rows(root, rel) ||
-		is_plain_key_check(root, rel) || probably_excludes_old_rows(root, rel, mirror);
+		is_lookup_by_unique_column(rel, mirror) || is_plain_key_check(root, rel) ||
+		probably_excludes_old_rows(root, rel, mirror);
 	if (plan->is_unavailable)
 		rel->tuples = rel->pages = 0;
 	else
 		(void) mirror_of_target(mirror->target);
+}
+
+/* Is the whole statement a SELECT of one row by its key?  It has only one reasonable plan. */
+static bool
+is_lone_lookup(const PlannerInfo *root, const RelOptInfo *rel, const Mirror *mirror)
+{
+	return root->parent_root == NULL && root->parse->commandType == CMD_SELECT &&
+		bms_equal(rel->relids, root->all_baserels) && is_lookup_by_key(rel, mirror);
 }
 
 /* Is the relation no mirror, or one whose source does not contribute to this scan? */
@@ -213,6 +245,11 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 
 	/* The source can stand in for a lake table that cannot be opened. */
 	plan->need = NEED_PROBABLE;
+	if (use == MIRROR_USE_NAMED && is_lone_lookup(root, rel, mirror))
+	{
+		plan->is_unavailable = true;
+		rel->tuples = rel->pages = 0;
+	}
 	queue = table_open(mirror->queue, NoLock);
 	estimate_rel_size(queue, NULL, &pages, &plan->replica->queued_rows, &visible_fraction);
 	/* That estimate assumes at least ten pages before the first VACUUM. */
