@@ -236,7 +236,9 @@ summarize_missing_keys(const Mirror *mirror, const Boundary *boundary)
 	if (!cold_version_is_known(mirror->target, GetActiveSnapshot()))
 	{
 		key_summary_keep(mirror->target, NIL);
-		if (!cold_version_record(mirror->target))
+
+		/* Without old rows, the source's own constraints have covered all. */
+		if (!cold_version_record(mirror->target, old.to == DT_NOBEGIN))
 			return false;
 	}
 	self = begin_collector(mirror, false);

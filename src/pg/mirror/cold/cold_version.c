@@ -151,14 +151,18 @@ insert_record(Relation rel, Oid target, const ColdVersion *version)
 }
 
 bool
-cold_version_record(Oid target)
+cold_version_record(Oid target, bool is_verified)
 {
 	const char *location = current_location(target, GetActiveSnapshot());
 	Relation	rel = private_table_open("cold_versions", RowExclusiveLock);
 
 	cold_version_forget(target);
 	if (location != NULL)
-		insert_record(rel, target, &(ColdVersion) {location, new_generation()});
+	{
+		ColdVersion version = {location, new_generation(), is_verified ? "" : NULL};
+
+		insert_record(rel, target, &version);
+	}
 	table_close(rel, NoLock);
 	return location != NULL;
 }

@@ -18,9 +18,9 @@ extern bool cold_version_has_changed(Oid target, Snapshot snapshot);
 
 /*
  * Records the version that the active snapshot sees, and returns false if there is none.  The
- * caller must exclude refreshes.
+ * caller must exclude refreshes.  is_verified says that the table's rows violate no key.
  */
-extern bool cold_version_record(Oid target);
+extern bool cold_version_record(Oid target, bool is_verified);
 
 /* Removes the record. */
 extern void cold_version_forget(Oid target);
