@@ -23,6 +23,35 @@ FROM unnest('{events, parted}'::text[]) t,
     'ORDER BY id DESC LIMIT 5', 'WHERE id < 10 ORDER BY id DESC LIMIT 20',
     'WHERE id > 3 ORDER BY id LIMIT 5', 'WHERE id > 17 ORDER BY id LIMIT 5']) c,
   format('SELECT id FROM %s %s', t, c) q;
+
+-- So do the first rows of a join, if enough hot ones have a partner.
+SELECT q, same(q), opens_lake(q)
+FROM unnest('{events, parted}'::text[]) t,
+  unnest(ARRAY['%s e JOIN tenants t ON t.id = e.tenant', '%s e, tenants t WHERE t.id = e.tenant AND t.id = 1',
+    '%s e LEFT JOIN tenants t ON t.id = e.id', 'tenants t RIGHT JOIN %s e ON t.id = e.id WHERE t.id IS NULL',
+    'tenants t LEFT JOIN %s e ON t.id + 18 = e.id', 'tenants t FULL JOIN %s e ON t.id + 18 = e.id']) j,
+  unnest('{3, 8}'::int[]) n,
+  format('SELECT e.id, t.name FROM %s ORDER BY e.id NULLS FIRST, t.id LIMIT %s', format(j, t), n) q;
+SELECT same('SELECT e.id, p.id FROM events e JOIN parted p ON p.id = 41 - e.id ORDER BY e.id LIMIT 3');
+
+-- The newest rows of a join come from the source's index.
+BEGIN;
+INSERT INTO events (id, at, tenant) SELECT n, now(), nullif(n % 4, 3) FROM generate_series(101, 2100) n;
+INSERT INTO transparent_hot_twin.events SELECT * FROM events WHERE id > 100;
+ANALYZE events, tenants;
+CREATE FUNCTION merges(statement text) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+  plan text;
+BEGIN
+  EXECUTE 'EXPLAIN (FORMAT JSON) ' || statement INTO plan;
+  RETURN plan ~ 'Merge Append';
+END $$;
+SELECT c, same(q), opens_lake(q), merges(q)
+FROM unnest(ARRAY['ORDER BY e.id DESC LIMIT 5', 'ORDER BY e.id DESC, t.name LIMIT 5 OFFSET 2',
+    'WHERE nullif(e.id, 0) < 103 ORDER BY e.id DESC LIMIT 5', 'ORDER BY e.id DESC FETCH FIRST 2 ROWS WITH TIES']) c,
+  format('SELECT e.id, t.name FROM events e JOIN tenants t ON t.id = e.tenant %s', c) q;
+SELECT same('SELECT e.id FROM events e JOIN tenants t ON t.id = e.tenant AND e.id + t.id < 104 ORDER BY e.id DESC LIMIT 5');
+ROLLBACK;
 SELECT same('DELETE FROM events WHERE id < 15 RETURNING id'), same('DELETE FROM events WHERE id < 25 RETURNING id');
 
 -- A value may be computed, if that is safe before the statement needs it.

@@ -189,7 +189,8 @@ rewrite_and_plan(COMPAT_PLANNER_PARAMETERS)
 	 * Skip our rewrites if there are checks, which they could turn into
 	 * joins.
 	 */
-	prefetches = !expansion.has_checks && vector_hooks.rewrite(query, may_prefetch(text, options));
+	prefetches = !expansion.has_checks &&
+		vector_hooks.rewrite(query, !expansion.is_page && may_prefetch(text, options));
 	plan = expansion_plan(&expansion, plan_rewritten, COMPAT_PLANNER_ARGUMENTS);
 	vector_hooks.finish_plan(query, plan, prefetches);
 	if (is_cursor && !is_volatile)

@@ -397,6 +397,14 @@ compat_copy_range_table(Query *to, const Query *from)
 #define compat_append_path create_append_path
 #endif
 
+/* create_merge_append_path(), without the sets of children that PostgreSQL 19 takes */
+#if PG_VERSION_NUM >= 190000
+#define compat_merge_append_path(root, rel, subpaths, ...) \
+	create_merge_append_path(root, rel, subpaths, NIL, __VA_ARGS__)
+#else
+#define compat_merge_append_path create_merge_append_path
+#endif
+
 /* Creates a path that removes adjacent duplicates. */
 #if PG_VERSION_NUM >= 190000
 #define compat_unique_path create_unique_path

@@ -88,6 +88,7 @@ END $$;
 
 DO $$ BEGIN CREATE ROLE tenant; EXCEPTION WHEN duplicate_object THEN END $$;
 GRANT SELECT, INSERT, UPDATE, DELETE ON m, m_twin, twin TO tenant;
+GRANT SELECT ON versions TO tenant;
 GRANT SET ON PARAMETER lakefdw.injection_point TO tenant;
 CREATE POLICY own ON m USING (tenant = 1);
 CREATE POLICY own ON m_twin USING (tenant = 1);

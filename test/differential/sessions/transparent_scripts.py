@@ -29,6 +29,12 @@ def with_twin(rows, condition):
             f"UNION ALL SELECT 'twin', to_jsonb(twin) FROM twin WHERE {condition}")
 
 
+def first_rows(joined, condition, order):
+    """Likewise, for the first rows in some order.  "@" stands for the table."""
+    rows = f"SELECT e.* FROM {joined} WHERE {condition} ORDER BY {order}"
+    return " UNION ALL ".join(f"SELECT '{table}', to_jsonb(r) FROM ({rows.replace('@', table)}) r" for table in ("m", "twin"))
+
+
 ALL_ROWS = with_twin("TABLE m", "true")
 
 
@@ -99,7 +105,10 @@ class TransparentScript:
 
     def read(self, _):
         condition = self.condition()
+        joined = self.random.choice(["@ e", "@ e JOIN versions USING (v)", "@ e LEFT JOIN versions w ON w.v = e.tenant AND w.v > 1"])
+        order = f"id {self.random.choice(['', 'DESC', 'DESC'])} LIMIT {self.random.randint(1, 4)}"
         return "read", self.choice(
+            first_rows(joined, condition, order),
             "EXECUTE all_rows", with_twin("SELECT * FROM m WHERE pause()", "true"),
             with_twin(f"SELECT * FROM m WHERE {condition}", condition),
             with_twin(f"SELECT m.* FROM (SELECT id FROM m WHERE {condition}) keys JOIN m USING (id)", condition))

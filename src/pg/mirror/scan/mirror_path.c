@@ -150,10 +150,15 @@ is_lookup_by_unique_column(const RelOptInfo *rel, const Mirror *mirror)
 	return false;
 }
 
-/* Does a query want only its newest rows, or a page of keys?  See the cutoff in source_limit.c. */
+/*
+ * Does a query want only its newest rows, or a page of keys?  See the cutoff in source_limit.c.
+ * Old rows can be needed after all, and a join that expected none could then take very long.
+ */
 static bool
 wants_first_rows(const PlannerInfo *root, const RelOptInfo *rel)
 {
+	if (bms_membership(root->all_baserels) == BMS_MULTIPLE)
+		return false;
 	foreach_node(RestrictInfo, info, rel->baserestrictinfo)
 	{
 		const BooleanTest *test = (const BooleanTest *) info->clause;

@@ -132,7 +132,8 @@ expand_query(ExpandWalk *walk, Query *query)
 	if (own_tables > 0)
 	{
 		returns_ctid = lock_rows_chosen_by_ctid(query, walk->outer);
-		source_limit_add_cutoff(query);
+		if (source_limit_add_cutoff(query) && walk->outer == NIL)
+			walk->result.is_page = true;
 		replace_read_tables(query);
 	}
 	upsert_recall_add(query);

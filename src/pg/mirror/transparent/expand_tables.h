@@ -12,6 +12,7 @@ typedef struct Expansion
 {
 	bool		is_skipped;		/* did the database have no transparent table? */
 	bool		has_checks;		/* see write_check.h */
+	bool		is_page;		/* is a cutoff its only subquery? */
 	bool		is_plain_dump;	/* see dump_access.h */
 	Oid			copied_table;	/* likewise */
 	List	   *declined;		/* OIDs of functions that were not inlined */

@@ -9,6 +9,9 @@
  * The hot rows usually beat all old ones.  So the query also gets a condition that drops the rows
  * which sort after enough hot ones.  With it, the scan of the mirror skips its files.  For the
  * tiering column and the primary key, it does not open the lake at all.
+ *
+ * A join can drop rows, so the source's half cannot be limited below one.  There the Merge Append
+ * is used after all, with a cost that expects the condition to leave few old rows.
  */
 #include "postgres.h"
 
@@ -16,6 +19,7 @@
 #include "access/table.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/appendinfo.h"
@@ -44,14 +48,14 @@
 
 /* ---- the cutoff ---- */
 
-/* Does a query level only select, sort and limit the rows of one table, by itself? */
+/* Does a query level only select, sort and limit the rows of its tables, by itself? */
 static bool
 is_plain_page(Query *query)
 {
 	QueryTraits traits;
 
 	if (query->commandType != CMD_SELECT || query->sortClause == NIL || query->limitCount == NULL ||
-		list_length(query->rtable) != 1 || query->rowMarks != NIL)
+		query->rowMarks != NIL)
 		return false;
 	if (query->hasAggs || query->hasWindowFuncs || query->hasTargetSRFs || query->hasSubLinks ||
 		query->groupClause != NIL || query->groupingSets != NIL || query->havingQual != NULL ||
@@ -59,6 +63,48 @@ is_plain_page(Query *query)
 		return false;
 	traits = query_traits((Node *) query);
 	return !traits.has_effects && !traits.uses_own_level && !traits.uses_outer_level;
+}
+
+/* Is an entry in a part of a join tree, where no outer join can make its columns null? */
+static bool
+is_never_nulled(const Node *tree, Index rtindex)
+{
+	const JoinExpr *join = (const JoinExpr *) tree;
+
+	check_stack_depth();
+	if (IsA(tree, RangeTblRef))
+		return ((const RangeTblRef *) tree)->rtindex == rtindex;
+	if (IsA(tree, FromExpr))
+	{
+		foreach_ptr(const Node, item, ((const FromExpr *) tree)->fromlist)
+		{
+			if (is_never_nulled(item, rtindex))
+				return true;
+		}
+		return false;
+	}
+	if (is_never_nulled(join->larg, rtindex))
+		return join->jointype == JOIN_INNER || join->jointype == JOIN_LEFT;
+	return is_never_nulled(join->rarg, rtindex) &&
+		(join->jointype == JOIN_INNER || join->jointype == JOIN_RIGHT);
+}
+
+/*
+ * Would a query level return some of the same rows if an entry had only its hot ones?  The other
+ * entries are then read twice, so they must be ordinary tables.
+ */
+static bool
+may_read_hot_rows(const Query *query, Index rtindex)
+{
+	foreach_node(RangeTblEntry, rte, query->rtable)
+	{
+		if (foreach_current_index(rte) + 1 == rtindex || rte->rtekind == RTE_JOIN)
+			continue;
+		if (rte->rtekind != RTE_RELATION || rte->relkind == RELKIND_FOREIGN_TABLE ||
+			tier_union_mirror(rte) != NULL)
+			return false;
+	}
+	return is_never_nulled((const Node *) query->jointree, rtindex);
 }
 
 /* Does a B-tree index of all rows of a table begin with a column? */
@@ -93,7 +139,7 @@ select_cutoff(const Query *query, const TargetEntry *key)
 	NullTest   *is_limited = makeNode(NullTest);
 	SubLink    *link = makeNode(SubLink);
 
-	linitial_node(RangeTblEntry, hot->rtable)->enrname = pstrdup(INTERNAL_ENTRY_NAME);
+	rt_fetch(castNode(Var, key->expr)->varno, hot->rtable)->enrname = pstrdup(INTERNAL_ENTRY_NAME);
 	column->resno = 1;
 	column->resname = pstrdup(CUTOFF_NAME);
 	column->resjunk = false;
@@ -121,21 +167,27 @@ as_operand(Node *value, Oid type)
 									 -1, false);
 }
 
-void
+bool
 source_limit_add_cutoff(Query *query)
 {
 	const SortGroupClause *order;
 	const TargetEntry *key;
+	const Var  *var;
 	const RangeTblEntry *rte;
 	BooleanTest *may_qualify;
 	Oid			type;
 
-	if (!is_plain_page(query) || tier_union_mirror(rte = linitial(query->rtable)) == NULL)
-		return;
+	if (!is_plain_page(query))
+		return false;
 	order = linitial(query->sortClause);
 	key = get_sortgroupref_tle(order->tleSortGroupRef, query->targetList);
-	if (!IsA(key->expr, Var) || !has_index_on(rte->relid, ((const Var *) key->expr)->varattno))
-		return;
+	if (!IsA(key->expr, Var))
+		return false;
+	var = (const Var *) key->expr;
+	rte = rt_fetch(var->varno, query->rtable);
+	if (tier_union_mirror(rte) == NULL || !may_read_hot_rows(query, var->varno) ||
+		!has_index_on(rte->relid, var->varattno))
+		return false;
 	op_input_types(order->sortop, &type, &type);
 
 	/* A null on either side keeps the row. */
@@ -147,6 +199,7 @@ source_limit_add_cutoff(Query *query)
 	may_qualify->booltesttype = IS_NOT_TRUE;
 	may_qualify->location = -1;
 	AddQual(query, (Node *) may_qualify);
+	return true;
 }
 
 /* Is an operand the result of select_cutoff()?  That is the same throughout an execution. */
@@ -268,34 +321,91 @@ limit_source(PlannerInfo *root, RelOptInfo *source)
 									  LIMIT_OPTION_COUNT, 0, (int64) root->limit_tuples);
 }
 
-void
-source_limit_add_path(PlannerInfo *root, RelOptInfo *rel)
+/* Returns the source's half of a union and the mirror's, or NIL unless both need to be read. */
+static List *
+find_halves(const PlannerInfo *root, const RelOptInfo *both)
 {
 	List	   *halves = NIL;
-	double		rows = 0;
 
-	if (!tier_union_is_entry(planner_rt_fetch(rel->relid, root)) ||
-		!is_only_sorted_and_limited(root, rel))
-		return;
 	foreach_node(AppendRelInfo, link, root->append_rel_list)
 	{
 		RelOptInfo *half = root->simple_rel_array[link->child_relid];
-		Path	   *path;
 
-		if (link->parent_relid != rel->relid)
+		if (link->parent_relid != both->relid)
 			continue;
-		if (half == NULL || IS_DUMMY_REL(half))
-			return;
-
-		/* The source's half comes first. */
-		path = halves == NIL ? limit_source(root, half) : half->cheapest_total_path;
-		if (path == NULL || path->param_info != NULL)
-			return;
-		halves = lappend(halves, path);
-		rows += path->rows;
+		if (half == NULL || IS_DUMMY_REL(half) || half->cheapest_total_path->param_info != NULL)
+			return NIL;
+		halves = lappend(halves, half);
 	}
+	return list_length(halves) == 2 ? halves : NIL;
+}
+
+/* Adds a path for the first rows of the source, followed by those of the mirror. */
+static void
+add_limited_path(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *source, Path *old)
+{
+	Path	   *hot = limit_source(root, source);
+
+	if (hot == NULL)
+		return;
 
 	/* Workers would each read a share of all hot rows. */
 	rel->partial_pathlist = NIL;
-	add_path(rel, (Path *) compat_append_path(root, rel, halves, NIL, NIL, NULL, 0, false, rows));
+	add_path(rel, (Path *) compat_append_path(root, rel, list_make2(hot, old), NIL, NIL, NULL, 0,
+											  false, hot->rows + old->rows));
+}
+
+/*
+ * Adds a path that merges the source's index with the sorted rows of the mirror.  The cost of that
+ * sort is spread over all rows, since it grows with the share of them that the query needs.
+ */
+static void
+add_merged_path(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *source, Path *old)
+{
+	Path	   *hot = NULL;
+	List	   *order = list_copy(root->sort_pathkeys);
+	Path	   *merged;
+
+	/* An incremental sort can supply the later keys. */
+	for (; order != NIL; order = list_delete_last(order))
+	{
+		hot = get_cheapest_path_for_pathkeys(source->pathlist, order, NULL, STARTUP_COST, false);
+		if (hot != NULL)
+			break;
+	}
+	if (hot == NULL)
+		return;
+	merged = (Path *) compat_merge_append_path(root, rel, list_make2(hot, old), order, NULL);
+	merged->startup_cost = hot->startup_cost;
+	add_path(rel, merged);
+}
+
+/*
+ * Does a union have a cutoff that probably excludes most old rows?  Keys and times grow, so in an
+ * ascending order all of those may come first.
+ */
+static bool
+has_descending_cutoff(const PlannerInfo *root, const RelOptInfo *both)
+{
+	const OpExpr *cutoff = find_cutoff(root, both);
+	bool		is_descending;
+
+	return cutoff != NULL &&
+		OidIsValid(get_equality_op_for_ordering_op(cutoff->opno, &is_descending)) && is_descending;
+}
+
+void
+source_limit_add_path(PlannerInfo *root, RelOptInfo *rel)
+{
+	List	   *halves;
+	Path	   *old;
+
+	if (!tier_union_is_entry(planner_rt_fetch(rel->relid, root)) ||
+		(halves = find_halves(root, rel)) == NIL)
+		return;
+	old = lsecond_node(RelOptInfo, halves)->cheapest_total_path;
+	if (is_only_sorted_and_limited(root, rel))
+		add_limited_path(root, rel, linitial(halves), old);
+	else if (bms_membership(root->all_baserels) == BMS_MULTIPLE && has_descending_cutoff(root, rel))
+		add_merged_path(root, rel, linitial(halves), old);
 }

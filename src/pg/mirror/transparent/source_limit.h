@@ -7,14 +7,15 @@
 #include "nodes/pathnodes.h"
 
 /*
- * If a query level only sorts and limits the rows of a transparent table, which has yet to be
- * replaced, adds a condition that drops the rows which enough hot ones precede.
+ * If a query level only joins, sorts and limits the rows of a transparent table, which has yet to
+ * be replaced, adds a condition that drops the rows which enough hot ones precede.  Returns
+ * whether it did.
  */
-extern void source_limit_add_cutoff(Query *query);
+extern bool source_limit_add_cutoff(Query *query);
 
 /*
- * For set_rel_pathlist_hook.  If a relation is the union of a transparent table, and the query only
- * sorts and limits its rows, adds a path that takes just the first rows of the source.
+ * For set_rel_pathlist_hook.  If a relation is the union of a transparent table in such a query,
+ * adds a path that takes just the first rows of the source.
  */
 extern void source_limit_add_path(PlannerInfo *root, RelOptInfo *rel);
 

@@ -152,6 +152,16 @@ can_stop_early(const PlannerInfo *root, const Path *path)
 	return root->tuple_fraction > 0 && path->startup_cost < path->total_cost / 2;
 }
 
+/* Is a path in the query's order, or near enough for an incremental sort under a LIMIT? */
+static bool
+is_presorted(const PlannerInfo *root, const Path *path)
+{
+	int			keys;
+
+	return pathkeys_count_contained_in(root->query_pathkeys, path->pathkeys, &keys) ||
+		(keys > 0 && root->limit_tuples > 0);
+}
+
 /* Returns the cost of a window, if a run-time filter from the other side might save most of it. */
 static Cost
 unfiltered_cost(const Path *side, const Path *other)
@@ -171,8 +181,7 @@ join_risk(const PlannerInfo *root, const JoinPath *join)
 	Cost		risk = 0;
 
 	if (can_stop_early(root, &join->path) &&
-		(root->query_pathkeys != NIL || !root->parse->hasAggs) &&
-		pathkeys_contained_in(root->query_pathkeys, join->path.pathkeys))
+		(root->query_pathkeys != NIL || !root->parse->hasAggs) && is_presorted(root, &join->path))
 		return 0;
 	if (may_be_large(root, outer) ||
 		(inner->param_info == NULL && may_be_large(root, inner->parent)))
