@@ -31,6 +31,7 @@ import merge_table
 import merges
 import permitted
 import plans
+import runs
 import saved_files
 import smith
 import subqueries
@@ -55,6 +56,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "functions": (smith.function_script, 1),
            "guards": (guards.script, 1),
            "cursors": (cursors.script, 1),
+           "runs": (runs.script, 1),
            "files": (saved_files.script, 2),
            "documents": (documents.script, 1),
            "arrays": (arrays.script, 1),
@@ -116,6 +118,7 @@ REQUIRED = {
     "functions": {("lake function calls", "succeeded"): 30},
     "guards": {("queries", "succeeded"): 110, ("queries", "vectorized"): 30},
     "cursors": {("compared", "FETCH"): 15},
+    "runs": {("compared", "SELECT"): 3, ("queries", "vectorized"): 4},
     "files": {("compared", "CALL"): 24, ("compared", "DELETE"): 24},
     "documents": {
         ("queries", "succeeded"): 195, ("queries", "returned rows"): 140, ("queries", "vectorized"): 40,

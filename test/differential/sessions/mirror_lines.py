@@ -69,7 +69,8 @@ class MirrorLines:
         return "source", self.choice(
             insert, insert, f"{insert} ON CONFLICT DO NOTHING",
             f"{insert} ON CONFLICT ({self.key}) DO UPDATE SET v = z.v + 1" if self.key else insert,
-            f"UPDATE m SET {self.choice('v = v + 1', 'c0 = v', 'c1 = v')} {where}",
+            # From its third update on, a row shares its entry in the queue.
+            "; ".join(3 * [f"UPDATE m SET {self.choice('v = v + 1', 'c0 = v', 'c1 = v')} {where}"]),
             f"UPDATE m SET {self.choice('at = ' + self.time(), 'id = (id + 1) % 7')} {where}", f"DELETE FROM m {where}")
 
     def cold_change(self, _):
