@@ -362,12 +362,12 @@ typedef struct TableFormat
 	/*
 	 * Set with new_snapshots.  Returns final updates, in arena, that borrow
 	 * from the given ones.  All of them take effect at time_ms, if the format
-	 * has earliest_time.  Unless transaction is NULL, the new snapshots that
-	 * new_snapshots lists get it as their SUMMARY_TRANSACTION.
+	 * has earliest_time.  The new snapshots that new_snapshots lists get the
+	 * summary entries in "transaction", which end with a NULL key.
 	 */
 	const TableUpdates *(*stamp) (LakeArena *arena, const LakeTable *base,
 								  const TableUpdates *updates, int64_t time_ms,
-								  const char *transaction);
+								  const KeyValue *transaction);
 
 	/*
 	 * Checks only the read filters of the changes against what happened

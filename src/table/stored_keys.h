@@ -172,6 +172,9 @@
 /* The tables that a transaction has changed; see transaction_record.h */
 #define SUMMARY_TRANSACTION "lakefdw.transaction"
 
+/* The number of ordinary tables that a transaction has changed too, if there are any */
+#define SUMMARY_ORDINARY_TABLES "lakefdw.ordinary-tables"
+
 /* The role that was logged in when a snapshot was committed, in SQL or through REST */
 #define SUMMARY_USER "lakefdw.user"
 

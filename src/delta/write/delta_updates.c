@@ -125,18 +125,19 @@ delta_new_snapshots(LakeArena *arena, const TableUpdates *updates, size_t *count
 /* The time of a version is normally that of its log file, which the storage sets. */
 const TableUpdates *
 delta_stamp(LakeArena *arena, const LakeTable *base, const TableUpdates *updates, int64_t time_ms,
-			const char *transaction)
+			const KeyValue *transaction)
 {
 	DeltaUpdates *result;
 
 	(void) base;
 	(void) time_ms;
-	if (transaction == NULL || !delta_updates(updates)->changes_data)
+	if (transaction->key == NULL || !delta_updates(updates)->changes_data)
 		return updates;
 	result = lake_alloc(arena, sizeof *result);
 	*result = *delta_updates(updates);
 	result->summary = properties_copy(arena, result->summary);
-	properties_set(result->summary, SUMMARY_TRANSACTION, transaction);
+	for (const KeyValue *entry = transaction; entry->key != NULL; entry++)
+		properties_set(result->summary, entry->key, entry->value);
 	return updates_of_delta(result);
 }
 

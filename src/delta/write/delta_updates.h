@@ -83,7 +83,7 @@ extern const int64_t *delta_new_snapshots(LakeArena *arena, const TableUpdates *
 										  size_t *count);
 extern const TableUpdates *delta_stamp(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates, int64_t time_ms,
-									   const char *transaction);
+									   const KeyValue *transaction);
 extern EncodedMetadata delta_encode(LakeArena *arena, const LakeTable *base,
 									const TableUpdates *updates, bool may_compress);
 extern LakeTable *delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *updates,

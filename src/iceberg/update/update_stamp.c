@@ -75,7 +75,7 @@ iceberg_earliest_time(LakeArena *arena, const LakeTable *base, const TableUpdate
 
 const TableUpdates *
 iceberg_stamp(LakeArena *arena, const LakeTable *base, const TableUpdates *updates,
-			  int64_t time_ms, const char *transaction)
+			  int64_t time_ms, const KeyValue *transaction)
 {
 	TableUpdates *result = updates_create(arena, base, NULL, time_ms);
 	size_t		count;
@@ -97,8 +97,9 @@ iceberg_stamp(LakeArena *arena, const LakeTable *base, const TableUpdates *updat
 			json_add_int(update.json, "timestamp-ms", time_ms);
 			empty_period_record(arena, base, update.json);
 		}
-		if (transaction != NULL && may_change_rows(&update))
-			json_add_string(json_get(update.json, "summary"), SUMMARY_TRANSACTION, transaction);
+		for (const KeyValue *entry = transaction; entry->key != NULL && may_change_rows(&update);
+			 entry++)
+			json_add_string(json_get(update.json, "summary"), entry->key, entry->value);
 		updates_add(result, update);
 	}
 	return result;

@@ -14,6 +14,6 @@ extern int64_t iceberg_earliest_time(LakeArena *arena, const LakeTable *base,
 									 const TableUpdates *updates);
 extern const TableUpdates *iceberg_stamp(LakeArena *arena, const LakeTable *base,
 										 const TableUpdates *updates, int64_t time_ms,
-										 const char *transaction);
+										 const KeyValue *transaction);
 
 #endif							/* LAKE_UPDATE_STAMP_H */

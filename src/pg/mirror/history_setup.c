@@ -137,6 +137,8 @@ release_log(Oid log, bool drops)
 {
 	const ErrorData *error = NULL;
 
+	if (!OidIsValid(log))
+		return;
 	if (relation_exists(log))
 		lock_logs(get_rel_namespace(log));
 	if (kept_history_list(log) != NIL)
@@ -343,8 +345,7 @@ history_end(const Mirror *mirror)
 		if (history == NULL)
 			log = find_log(mirror);
 	}
-	if (OidIsValid(log))
-		release_log(log, true);
+	release_log(log, true);
 }
 
 void
@@ -394,6 +395,20 @@ history_follow_table(const Mirror *mirror)
 		(void) mirror_source_tables(mirror->source, ShareRowExclusiveLock);
 		begin(history, OBSTACLE_KEY);
 	}
+}
+
+void
+history_follow_owner(Oid source)
+{
+	KeptHistory *history = kept_history_get(source);
+	Oid			log = history != NULL ? history->log : InvalidOid;
+
+	if (!OidIsValid(log) || relation_owner(log) == relation_owner(source))
+		return;
+	history->log = InvalidOid;
+	history->start = (HistoryStart) {DT_NOEND, OBSTACLE_OWNER};
+	kept_history_store(history);
+	release_log(log, true);
 }
 
 void

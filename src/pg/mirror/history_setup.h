@@ -65,6 +65,12 @@ extern void history_follow_drop(Oid relid);
 /* Pauses a history that has lost its key, or lets it begin again with a new one. */
 extern void history_follow_table(const Mirror *mirror);
 
+/*
+ * Pauses the history of a table that has a new owner, and takes it out of its log.  The next refresh
+ * begins it again in a log of that owner.
+ */
+extern void history_follow_owner(Oid source);
+
 /* Pauses the history of a table, if it has one, until the worker finds the table fit again. */
 extern void history_pause(Oid source, HistoryObstacle obstacle);
 

@@ -42,6 +42,8 @@
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/writer_lock.h"
+#include "pg/util/changed_tables.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/changes.h"
@@ -361,13 +363,31 @@ make_record(const TableBuild *commits, int count)
 	return transaction_record_encode(&members);
 }
 
+/* Returns the summary entries that tell what else the transaction has changed, up to a NULL key. */
+static const KeyValue *
+describe_transaction(const TableBuild *commits, int count)
+{
+	KeyValue   *entries = palloc0_array(KeyValue, 3);
+	KeyValue   *next = entries;
+	const char *record = make_record(commits, count);
+	int			ordinary_tables = 0;
+
+	if (record != NULL)
+		*next++ = (KeyValue) {SUMMARY_TRANSACTION, record};
+	foreach_oid(relid, changed_tables_list())
+		ordinary_tables += changed_table_needs_undo(relid);
+	if (ordinary_tables > 0)
+		*next = (KeyValue) {SUMMARY_ORDINARY_TABLES, psprintf("%d", ordinary_tables)};
+	return entries;
+}
+
 /*
  * Stamps a table's updates with the transaction's time and record, and writes its new metadata.  A
  * stamped commit is prepared again even if only another table was rebuilt, since the stamp has then
  * changed.
  */
 static void
-prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
+prepare_commit(TableBuild *commit, int64 time_ms, const KeyValue *record)
 {
 	const LakeRelation *relation = commit->table->relation;
 	const TableFormat *format = relation->table->format;
@@ -378,7 +398,7 @@ prepare_commit(TableBuild *commit, int64 time_ms, const char *record)
 	if (commit->updates != NULL && format->stamp != NULL)
 		change->updates = format->stamp(lake_current_arena(), change->base_table, commit->updates,
 										Max(time_ms, earliest_ms),
-										is_recorded(commit) ? record : NULL);
+										is_recorded(commit) ? record : &(KeyValue) {0});
 	else if (commit->is_prepared || commit->attempts == 0)
 		return;
 
@@ -407,14 +427,14 @@ void
 table_build_all(TableBuild *commits, int count)
 {
 	bool		has_built = false;
-	const char *record;
+	const KeyValue *record;
 	int64		time_ms;
 
 	for (int i = 0; i < count; i++)
 		has_built |= build_attempt(&commits[i]);
 	if (!has_built)
 		return;
-	record = make_record(commits, count);
+	record = describe_transaction(commits, count);
 	time_ms = choose_time(commits, count);
 	for (int i = 0; i < count; i++)
 	{

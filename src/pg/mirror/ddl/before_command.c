@@ -12,6 +12,7 @@
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/acl.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -39,6 +40,7 @@
 #include "pg/mirror/transparency.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
@@ -205,6 +207,10 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 		if (is_concurrent && (!mirror->has_key || kept_history_get(mirror->source) != NULL))
 		{
 			CacheInvalidateRelcacheByRelid(mirror->source);
+
+			/* A request that polls makes no writer wait behind it. */
+			foreach_oid(table, tables)
+				(void) lock_relation_within(table, ShareLock, LockTimeout > 0 ? LockTimeout : INT_MAX);
 			(void) mirror_source_tables(relid, ShareLock);
 		}
 		foreach_oid(table, tables)

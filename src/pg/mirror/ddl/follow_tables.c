@@ -295,6 +295,7 @@ follow_privileges(Mirror *mirror, CommandId start)
 	{
 		LockRelationOid(mirror->target, AccessExclusiveLock);
 		mirror->owner = relation_owner(mirror->target);
+		history_follow_owner(mirror->source);
 	}
 
 	/*

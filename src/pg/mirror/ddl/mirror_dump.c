@@ -46,6 +46,7 @@
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/ddl/whole_restore.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -804,7 +805,8 @@ finish_restore(void *arg)
 	else if (mirror->phase == MIRROR_DETACHED)
 	{
 		mirror_store(mirror);
-		mirror_warn_detached(mirror, _("It has not been restored together with a source."));
+		if (!history_is_log(mirror->target))
+			mirror_warn_detached(mirror, _("It has not been restored together with a source."));
 	}
 	else if (mirror->phase == MIRROR_SCHEMA_ONLY && cold_rows_open_table(mirror)->snapshot != NULL)
 		attach_release_source(mirror, _("Its tiering boundary has not been restored."));

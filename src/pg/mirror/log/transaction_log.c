@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_namespace.h"
@@ -20,15 +19,14 @@
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/pgstat_internal.h"
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
 #include "pg/mirror/log/log_clock.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/pending/pending_table.h"
+#include "pg/util/changed_tables.h"
 #include "pg/util/compat.h"
-#include "pg/util/compat_heap.h"
 #include "pg/util/epoch.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -227,21 +225,14 @@ transaction_log_init(void)
 
 /*
  * Returns the sorted OIDs of the relations whose rows the transaction has changed, so that a revert
- * can tell whether it covers them all.  The server's statistics know the ordinary tables, however
- * they were written, and have forgotten the subtransactions that were rolled back.
+ * can tell whether it covers them all.
  */
 static List *
 changed_tables(void)
 {
-	List	   *relids = NIL;
+	List	   *relids = changed_tables_list();
 	dlist_iter	iter;
 
-	for (const PgStat_TableXactStatus *table = pgstat_get_xact_stack_level(1)->first;
-		 table != NULL; table = table->next)
-	{
-		if (compat_counted_table(table) >= FirstNormalObjectId)
-			relids = lappend_oid(relids, compat_counted_table(table));
-	}
 	dlist_foreach(iter, &pending_tables)
 	{
 		const PendingTable *table = dlist_container(PendingTable, node, iter.cur);

@@ -33,6 +33,7 @@
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/create_mirror.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -362,6 +363,10 @@ take_target(Oid target, Oid source)
 {
 	Mirror	   *mirror = mirror_get(target);
 
+	if (history_is_log(target))
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("\"%s\" is the log of a history, not a mirror", get_rel_name(target)));
 	if (mirror_is_restricted(target))
 		require_row_security(target, source);
 

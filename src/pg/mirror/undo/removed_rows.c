@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "miscadmin.h"
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
@@ -41,7 +42,11 @@ typedef struct RowCount
 	const LogEntry *event;
 	KeySet	   *outdated;
 	int64		count;
+	int64		free_bytes;		/* of work_mem; negative if the keys exceed it */
 } RowCount;
+
+/* About what a KeySet needs beside the bytes of a key */
+#define BYTES_PER_KEY 32
 
 /* Returns the snapshot of the mirror that has the rows, or NULL. */
 static const LakeSnapshot *
@@ -211,7 +216,11 @@ count_row(const LogEntry *entry, void *arg)
 	if (entry->xid != self->event->xid || entry->command != self->event->command)
 		return;
 	if (entry_kind(entry) == ENTRY_OUTDATED)
-		(void) key_set_add(self->outdated, entry->key);
+	{
+		self->free_bytes -= entry->key.len + BYTES_PER_KEY;
+		if (self->free_bytes >= 0)
+			(void) key_set_add(self->outdated, entry->key);
+	}
 	else if (entry_kind(entry) == ENTRY_VERSION_ROW)
 		self->count += key_set_find(self->outdated, entry->key) == KEY_SET_NONE;
 }
@@ -219,11 +228,11 @@ count_row(const LogEntry *entry, void *arg)
 int64
 removed_rows_count(const TableHistory *history, const LogEntry *event)
 {
-	RowCount	rows = {event, key_set_create(lake_current_arena())};
+	RowCount	rows = {event, key_set_create(lake_current_arena()), .free_bytes = work_mem * 1024L};
 	EntryFilter filter = {event->time - 1, event->time};
 	LogVisitor	visitor = {.entry = count_row, .arg = &rows};
 	VersionScan scan = {history, event, .filter = &filter, .visitor = &visitor};
 
 	log_visit_entries(history->kept, &filter, &visitor);
-	return visit_version(&scan, true) ? rows.count : -1;
+	return rows.free_bytes >= 0 && visit_version(&scan, true) ? rows.count : -1;
 }

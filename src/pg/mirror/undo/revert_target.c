@@ -36,6 +36,7 @@ typedef struct RevertLeaf
 	TupleTableSlot *new;
 	List	   *index_columns;	/* a Bitmapset for each of unique_indexes */
 	List	   *unique_indexes; /* OIDs of those that are checked at once */
+	List	   *exclusion_indexes;	/* those of them that are for exclusion constraints */
 } RevertLeaf;
 
 /* What is kept for each column of the source */
@@ -138,6 +139,8 @@ find_unique_indexes(RevertLeaf *leaf)
 									 FirstLowInvalidHeapAttributeNumber);
 		leaf->unique_indexes = lappend_oid(leaf->unique_indexes, RelationGetRelid(rel));
 		leaf->index_columns = lappend(leaf->index_columns, columns);
+		if (index->ii_ExclusionOps != NULL)
+			leaf->exclusion_indexes = lappend_oid(leaf->exclusion_indexes, RelationGetRelid(rel));
 	}
 }
 
@@ -365,7 +368,10 @@ changes_columns(const RevertLeaf *leaf, const Bitmapset *columns)
 	return false;
 }
 
-/* Would the row in leaf->new collide with one other than that in leaf->old? */
+/*
+ * Might the row in leaf->new collide with one other than that in leaf->old?  Only the first collision
+ * is reported, and an exclusion constraint can have several.
+ */
 static bool
 collides(RevertTarget *target, RevertLeaf *leaf)
 {
@@ -376,7 +382,8 @@ collides(RevertTarget *target, RevertLeaf *leaf)
 		if (changes_columns(leaf, list_nth(leaf->index_columns, foreach_current_index(index))) &&
 			!compat_fits_indexes(leaf->info, leaf->new, target->estate, &other,
 								 list_make1_oid(index)) &&
-			!ItemPointerEquals(&other, &leaf->old->tts_tid))
+			(!ItemPointerEquals(&other, &leaf->old->tts_tid) ||
+			 list_member_oid(leaf->exclusion_indexes, index)))
 			return true;
 	}
 	return false;

@@ -50,6 +50,7 @@ typedef struct NamedTransaction
 	bool		is_pending;		/* is any part of it left to undo? */
 	int			lake_tables;	/* in which it was found */
 	int			recorded_tables;	/* that its commits say it has changed */
+	bool		has_ordinary_tables;	/* likewise */
 	int64		time_ms;		/* of those commits */
 } NamedTransaction;
 
@@ -105,6 +106,8 @@ count_commit(NamedTransaction *named, const LakeCommit *commit)
 				errhint("One of their tables has come from another database.  Use lake.revert_snapshot()."));
 	named->time_ms = commit->time_ms;
 	named->recorded_tables = Max(named->recorded_tables, transaction_record_table_count(record));
+	named->has_ordinary_tables |=
+		snapshot_summary_value(&commit->last->info, SUMMARY_ORDINARY_TABLES) != NULL;
 }
 
 /* Returns the part that another foreign table of the same lake table has, or NULL. */
@@ -266,13 +269,17 @@ check_transaction(const RevertCall *call, const NamedTransaction *named)
 				errhint("Use lake.transactions() to list them.  The view lake.mirrors shows how far the histories of ordinary tables go back."));
 	if (!named->is_pending)
 		throw_reverted(named->id);
-	if (named->lake_tables < named->recorded_tables && !call->is_forced)
+	if (call->is_forced)
+		return;
+	if (named->lake_tables < named->recorded_tables || (named->has_ordinary_tables && !named->is_local))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot undo only a part of transaction %lld", (long long) named->id),
+				named->lake_tables < named->recorded_tables ?
 				errdetail("It has changed %d lake tables, but is found in only %d that you may read.",
-						  named->recorded_tables, named->lake_tables),
-				errhint("To undo it in those all the same, use force => true."));
+						  named->recorded_tables, named->lake_tables) :
+				errdetail("It has also changed ordinary tables, for which you have no history of that time."),
+				errhint("To undo it in the other tables all the same, use force => true."));
 }
 
 static RevertCall

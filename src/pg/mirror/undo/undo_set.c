@@ -19,12 +19,13 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "pg/datum/value_from_datum.h"
+#include "pg/mirror/log/heap_log.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/undo/undo_set.h"
+#include "pg/util/changed_tables.h"
 #include "pg/util/compat.h"
-#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "types/value.h"
@@ -42,9 +43,17 @@ typedef struct Selector
 	UndoScope	scope;
 	BytesMap	roles;			/* the others that the range has */
 	BytesMap	details;		/* decoded TransactionDetails, by their bytes */
+	BytesMap	covers;			/* the results of find_cover(), by OID */
 	const TransactionDetails *checked;	/* the last that check_whole() passed */
 	MemoryContext context;
 } Selector;
+
+/* The start of one table's history */
+typedef struct HistoryCover
+{
+	Oid			source;
+	TimestampTz start;
+} HistoryCover;
 
 /* ---- tables ---- */
 
@@ -81,6 +90,14 @@ lock_table(const LocalUndo *undo, Oid relid)
 	const Mirror *mirror = mirror_of_source(relid);
 
 	table_history_check_privilege(relid);
+
+	/* An earlier snapshot would miss the changes of those writers. */
+	if (undo->is_rollback && IsolationUsesXactSnapshot())
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot roll back ordinary table \"%s\" at this isolation level",
+					   get_rel_name(relid)),
+				errhint("Use BEGIN ISOLATION LEVEL READ COMMITTED."));
 	if (mirror != NULL && mirror->tiering_column != NULL)
 		(void) mirror_writer_lock(mirror->target);
 	else if (mirror != NULL)
@@ -211,21 +228,15 @@ select_summary(const LogSummary *summary, void *arg)
 
 /* ---- earlier reverts ---- */
 
-static void
-pass_over(LocalTable *table, KnownTransaction *known)
-{
-	table->selected_count -= known->is_selected;
-	known->is_selected = false;
-}
-
-/* Applies a revert that is still in effect.  It cancels out if all its targets are selected too. */
+/*
+ * Applies a revert that is still in effect.  If it is selected itself, it is undone like any other
+ * transaction, since it need not have been the exact inverse of its targets.
+ */
 static void
 note_revert(const LocalUndo *undo, LocalTable *table, const LogEntry *event)
 {
 	KnownTransaction *revert = enter_transaction(table, event->xid);
 	ByteCursor	ids = entry_cursor(event);
-	List	   *targets = NIL;
-	bool		selects_all = true;
 
 	revert->is_revert = true;
 	for (int64 xid = 0; cursor_left(&ids) > 0;)
@@ -233,14 +244,11 @@ note_revert(const LocalUndo *undo, LocalTable *table, const LogEntry *event)
 		KnownTransaction *target = enter_transaction(table, xid += cursor_varint(&ids));
 
 		target->is_reverted = true;
-		selects_all &= target->is_selected;
-		targets = lappend(targets, target);
+		if (undo->is_rollback || undo->is_listing || revert->is_selected)
+			continue;
+		table->selected_count -= target->is_selected;
+		target->is_selected = false;
 	}
-	if (undo->is_rollback || undo->is_listing || (revert->is_selected && !selects_all))
-		return;
-	pass_over(table, revert);
-	foreach_ptr(KnownTransaction, target, targets)
-		pass_over(table, target);
 }
 
 /* Reads a table's events after a time, and passes over what has been reverted (rule 2). */
@@ -307,14 +315,41 @@ undo_set_record(const LocalTable *table)
 
 /* ---- whole transactions ---- */
 
-/* Can a relation hold an application's rows, which a revert must then cover? */
-static bool
-needs_undo(Oid relid)
+/* Moves the start of the HistoryCover arg past an obstacle that is still in the heap. */
+static void
+note_obstacle(const LogEntry *entry, void *arg)
 {
-	char		kind = get_rel_relkind(relid);
+	HistoryCover *cover = arg;
 
-	return (kind == RELKIND_RELATION || kind == RELKIND_FOREIGN_TABLE) &&
-		get_rel_persistence(relid) != RELPERSISTENCE_TEMP && !extension_has_table(relid);
+	if (entry->source == cover->source && entry_kind(entry) == ENTRY_OBSTACLE)
+		cover->start = Max(cover->start, entry->time);
+}
+
+/* Returns the time after which some history that the user may read has all changes of a table. */
+static TimestampTz
+find_cover(Selector *self, Oid relid)
+{
+	TimestampTz *start = bytes_map_find(&self->covers, (LakeBytes) {(uint8 *) &relid, sizeof relid});
+
+	if (start != NULL)
+		return *start;
+	start = palloc(sizeof *start);
+	*start = DT_NOEND;
+	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+	{
+		const KeptHistory *history = table_history_if_running(mirror->source);
+		HistoryCover cover = {mirror->source};
+
+		if (history == NULL || !table_history_may_read(mirror->source))
+			continue;
+		cover.start = log_find_start(history).time;
+		heap_log_visit(history->log, GetActiveSnapshot(), cover.start,
+					   &(LogVisitor) {.entry = note_obstacle, .arg = &cover});
+		*start = Min(*start, cover.start);
+	}
+	bytes_map_add(&self->covers,
+				  bytes_copy(lake_current_arena(), (LakeBytes) {(uint8 *) &relid, sizeof relid}), start);
+	return *start;
 }
 
 /*
@@ -322,16 +357,13 @@ needs_undo(Oid relid)
  * nothing in a history that has that time, the transaction has left the rows as they were.
  */
 static bool
-covers_table(const Selector *self, Oid relid, TimestampTz time)
+covers_table(Selector *self, Oid relid, TimestampTz time)
 {
+	if (self->range == NULL)
+		return find_cover(self, relid) < time;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		const KeptHistory *history = table_history_if_running(mirror->source);
-
-		if (find_table(self->undo, mirror->source) != NULL && self->range != NULL)
-			return true;
-		if (self->range == NULL && history != NULL && table_history_may_read(mirror->source) &&
-			log_find_start(history).time < time)
+		if (find_table(self->undo, mirror->source) != NULL)
 			return true;
 	}
 	return false;
@@ -339,11 +371,10 @@ covers_table(const Selector *self, Oid relid, TimestampTz time)
 
 /* Raises 55000 for a transaction that has changed a table, or may have if that is InvalidOid. */
 [[noreturn]] static void
-throw_partial(const Selector *self, const KnownTransaction *known, Oid relid)
+throw_partial(Selector *self, const KnownTransaction *known, Oid relid)
 {
 	bool		has_history = OidIsValid(relid) &&
-		(is_lake_foreign_table(relid) ||
-		 covers_table(&(Selector) {.undo = self->undo}, relid, known->time));
+		(is_lake_foreign_table(relid) || find_cover(self, relid) < known->time);
 
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -374,7 +405,7 @@ check_whole(Selector *self, const KnownTransaction *known)
 	{
 		LinkedCommit commit = {relid, known->xid, details->lake_time_ms};
 
-		if (!needs_undo(relid))
+		if (!changed_table_needs_undo(relid))
 			continue;
 		if (is_lake_foreign_table(relid) && self->range == NULL)
 			self->undo->lake_commits = lappend_copy(self->undo->lake_commits, commit);
@@ -397,6 +428,7 @@ select_transactions(Selector *self, List *sources, const SummaryFilter *filter)
 	self->context = CurrentMemoryContext;
 	bytes_map_init(&self->roles, lake_current_arena());
 	bytes_map_init(&self->details, lake_current_arena());
+	bytes_map_init(&self->covers, lake_current_arena());
 	if (!self->undo->is_listing)
 		CommandCounterIncrement();
 	PushActiveSnapshot(self->undo->is_listing ? GetActiveSnapshot() : GetTransactionSnapshot());
