@@ -59,6 +59,14 @@ SELECT name, verify(format('SELECT k, min(s COLLATE %s), max(s COLLATE %1$s) FRO
        verify(format('SELECT id, rank() OVER (ORDER BY s COLLATE %s DESC) FROM @_words', name))
 FROM collations;
 RESET work_mem;
+SELECT name, verify(format($$SELECT sum(id) FILTER (WHERE t < 'ch'), sum(id) FILTER (WHERE t >= 'long prefixa-'),
+                                    sum(id) FILTER (WHERE t <= 'A' || k), sum(id) FILTER (WHERE 'long prefix' || k > t)
+                             FROM (SELECT id, k, s COLLATE %s AS t FROM @_words) w$$, name)) ~ ': \([0-9a-f,]+\)$'
+FROM collations WHERE name IN ('plain', 'czech', 'libc', '"C"');
+-- A sort in memory guesses the order of ASCII text from the weights, and corrects it.
+SELECT name, verify(format($$SELECT md5(string_agg(id::text, ',')) FROM (
+    SELECT id FROM @_words WHERE s ~ '^[ -~]*$' OR id < 4 ORDER BY (repeat('-', id %% 2 * 300) || s || k) COLLATE %s, id) w$$, name)) ~ ': \([0-9a-f,]+\)$'
+FROM collations WHERE name IN ('shifted', 'libc');
 -- With a recent glibc, C.UTF-8 is compared by bytes.
 CREATE COLLATION code_points (locale = 'C.UTF-8');
 SELECT verify(query) FROM unnest(ARRAY[

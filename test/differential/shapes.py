@@ -165,6 +165,8 @@ SELECT k, min({text}), max({text}) FROM large, generate_series(1, 3) g GROUP BY 
 SELECT id, g, rank() OVER (ORDER BY {text}) FROM large, generate_series(1, 2) g;
 SELECT id, g, sum(k) OVER (PARTITION BY {text} ORDER BY id) FROM large, generate_series(1, 2) g;
 SELECT DISTINCT ON ({text}) id, g FROM large, generate_series(1, 2) g ORDER BY {text}, id, g;
+SELECT k, count(*) FILTER (WHERE {text} < s || g), count(*) FILTER (WHERE {text} >= 'b')
+    FROM large, generate_series(1, 3) g GROUP BY k;
 SELECT x.id, count(y.id) FROM large x LEFT JOIN changed y ON {member} GROUP BY 1;
 SELECT x.id FROM changed x WHERE {exists} (SELECT FROM large y WHERE {member});
 

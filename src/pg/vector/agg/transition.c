@@ -22,7 +22,7 @@
 #include "pg/util/system_scan.h"
 #include "pg/vector/agg/transition.h"
 #include "pg/vector/expr/vector_type.h"
-#include "pg/vector/sort/ascii_order.h"
+#include "pg/vector/function/ascii_order.h"
 
 #define SEEN_BITS 8
 

@@ -12,6 +12,7 @@
 #include "compute/predicate_like.h"
 #include "pg/pushdown/quals/case_fold.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/vector/function/ascii_order.h"
 #include "pg/vector/function/text_kernels.h"
 
 /* Matching takes time in proportion to the pattern and to the text. */
@@ -27,6 +28,10 @@
 /* The variants of conditions */
 #define NEGATED			1
 #define LIKE_FOLDED		2
+
+/* The variants of inequalities */
+#define WANTS_LESS		0
+#define WANTS_GREATER	1
 
 static inline LakeBytes
 skip_bytes(LakeBytes string, size_t count)
@@ -285,6 +290,24 @@ compute_equality(FunctionKernel *kernel, const Word *args, Word *result)
 	return kernel_return(is_equal != (kernel->variant & NEGATED), result);
 }
 
+/* Equal strings are declined, so this also serves for <= and >=. */
+static RowResult
+compute_inequality(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	int			order = ascii_order_compare(kernel->state, args[0], args[1]);
+
+	if (order == 0)
+		return ROW_DECLINED;
+	return kernel_return((order > 0) == (kernel->variant == WANTS_GREATER), result);
+}
+
+static bool
+prepare_inequality(FunctionKernel *kernel, const Word *args)
+{
+	kernel->state = ascii_order_create(kernel->collation);
+	return true;
+}
+
 static RowResult
 compute_like(FunctionKernel *kernel, const Word *args, Word *result)
 {
@@ -339,6 +362,10 @@ const KernelSpec text_kernels[] = {
 	{"upper", compute_case, 'a', KERNEL_BYTEWISE, prepare_case},
 	{"texteq", compute_equality, 0, KERNEL_BYTEWISE},
 	{"textne", compute_equality, NEGATED, KERNEL_BYTEWISE},
+	{"text_lt", compute_inequality, WANTS_LESS, KERNEL_BYTEWISE, prepare_inequality},
+	{"text_le", compute_inequality, WANTS_LESS, KERNEL_BYTEWISE, prepare_inequality},
+	{"text_gt", compute_inequality, WANTS_GREATER, KERNEL_BYTEWISE, prepare_inequality},
+	{"text_ge", compute_inequality, WANTS_GREATER, KERNEL_BYTEWISE, prepare_inequality},
 	{"textlike", compute_like, 0, FIXED_PATTERN, prepare_like},
 	{"textnlike", compute_like, NEGATED, FIXED_PATTERN, prepare_like},
 	{"texticlike", compute_like, LIKE_FOLDED, FIXED_PATTERN, prepare_like},

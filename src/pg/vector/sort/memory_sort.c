@@ -8,8 +8,9 @@
  *
  * Numbers are their own codes.  For any other key, the code is the rank of the value.
  * That takes the operator class's comparison function, but only for distinct values, and
- * only once for each if the order of their bytes turns out to be right.  For that, the bytes of
- * text are ordered as the collation orders single characters.
+ * only once for each if the order of their bytes turns out to be right.  For that, text is
+ * ordered by the collation's primary weights if they are known, and then as the collation orders
+ * single characters.  That is only a guess, which the comparisons check and correct.
  */
 #include "postgres.h"
 
@@ -22,6 +23,9 @@
 
 /* Strings that still tie after this many rounds are left to the comparison function. */
 #define MAX_BYTE_ROUNDS 12
+
+/* Correcting a guess by insertion may take this many moves, and one more for each value. */
+#define SPARE_MOVES 32
 
 /* Consecutive items with identical values */
 typedef struct ValueRun
@@ -42,6 +46,7 @@ typedef struct Sorting
 	uint64	   *codes;			/* by position in the round; also scratch */
 	ValueRun   *runs;
 	uint32		run_capacity;
+	uint8	   *ignored;		/* by row, for sort_by_weights(); or NULL */
 } Sorting;
 
 static inline int
@@ -88,17 +93,22 @@ string_rest(Word word, size_t offset)
 						VARSIZE_ANY_EXHDR(value) - offset};
 }
 
-/* Returns the number of bytes, from an offset on, that the strings of all items share. */
-static size_t
+/*
+ * Returns the number of bytes, from an offset on, that the strings of all items share.  Unless
+ * "ignored" is NULL, it has an addition to the offset for each row.
+ */
+static inline size_t
 shared_length(const Sorting *sorting, const Word *values, const uint64 *items, uint32 count,
-			  size_t offset)
+			  size_t offset, const uint8 *ignored)
 {
-	Word		first = values[items[0] & sorting->row_mask];
-	LakeBytes	shared = string_rest(first, offset);
+	uint64		first = items[0] & sorting->row_mask;
+	LakeBytes	shared = string_rest(values[first],
+									 offset + (ignored != NULL ? ignored[first] : 0));
 
 	for (uint32 i = 1; i < count && shared.len > 0; i++)
 	{
-		LakeBytes	other = string_rest(values[items[i] & sorting->row_mask], offset);
+		uint64		row = items[i] & sorting->row_mask;
+		LakeBytes	other = string_rest(values[row], offset + (ignored != NULL ? ignored[row] : 0));
 		size_t		length = 0;
 
 		CHECK_FOR_INTERRUPTS();
@@ -121,7 +131,7 @@ sort_by_bytes(Sorting *sorting, const OrderKey *key, uint64 *items, uint32 count
 	size_t		width = (64 - sorting->row_bits) / 8;
 	bool		has_more = false;
 
-	offset += shared_length(sorting, values, items, count, offset);
+	offset += shared_length(sorting, values, items, count, offset, NULL);
 	for (uint32 i = 0; i < count; i++)
 	{
 		uint64		row = items[i] & sorting->row_mask;
@@ -140,6 +150,91 @@ sort_by_bytes(Sorting *sorting, const OrderKey *key, uint64 *items, uint32 count
 		end = end_of_ties(sorting, items, first, count);
 		if (end - first > 1)
 			sort_by_bytes(sorting, key, items + first, end - first, offset + width, round + 1);
+	}
+}
+
+/* Do all items have the same string? */
+static bool
+are_identical(const Sorting *sorting, const OrderKey *key, const uint64 *items, uint32 count)
+{
+	const Word *values = sorting->columns[key->column].values;
+	LakeBytes	first = string_rest(values[items[0] & sorting->row_mask], 0);
+
+	for (uint32 i = 1; i < count; i++)
+	{
+		LakeBytes	other = string_rest(values[items[i] & sorting->row_mask], 0);
+
+		CHECK_FOR_INTERRUPTS();
+		if (other.len != first.len || memcmp(other.data, first.data, first.len) != 0)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Returns the first "width" weights of a string in the high bytes of a code, and sets *length to
+ * the bytes that they take.  A byte without a weight stands for itself.
+ */
+static inline uint64
+encode_weights(const uint8 *weights, LakeBytes string, size_t width, size_t *length)
+{
+	uint64		code = 0;
+	size_t		found = 0;
+	size_t		i = 0;
+
+	for (; i < string.len && found < width; i++)
+	{
+		uint8		byte = string.data[i];
+		uint64		weight = weights[byte] != 0 ? weights[byte] : byte;
+		uint64		counts = weight != ASCII_IGNORED;
+
+		code |= (weight & -counts) << (56 - 8 * found);
+		found += counts;
+	}
+	*length = i;
+	return code;
+}
+
+/*
+ * Sorts items roughly by the primary weights of their strings, and ties by their bytes.  The
+ * weights are equal up to the offset, plus the characters that each row has ignored so far.  If
+ * that count overflows, the guess is only worse.
+ */
+static void
+sort_by_weights(Sorting *sorting, const OrderKey *key, uint64 *items, uint32 count, size_t offset,
+				int round)
+{
+	const Word *values = sorting->columns[key->column].values;
+	uint8	   *ignored = sorting->ignored;
+	size_t		width = (64 - sorting->row_bits) / 8;
+	bool		has_more = false;
+
+	if (round == 0)
+		offset = shared_length(sorting, values, items, count, 0, NULL);
+	else
+		offset += shared_length(sorting, values, items, count, offset, ignored);
+	for (uint32 i = 0; i < count; i++)
+	{
+		uint64		row = items[i] & sorting->row_mask;
+		size_t		skipped = round == 0 ? 0 : ignored[row];
+		LakeBytes	rest = string_rest(values[row], offset + skipped);
+		size_t		length;
+
+		CHECK_FOR_INTERRUPTS();
+		items[i] = encode_weights(key->ascii->weights, rest, width, &length) | row;
+		ignored[row] = skipped + Max(length, width) - width;
+		has_more |= rest.len > length;
+	}
+	radix_sort(items, sorting->codes, count, sorting->row_bits);
+	for (uint32 first = 0, end; first < count; first = end)
+	{
+		end = end_of_ties(sorting, items, first, count);
+		if (end - first == 1 || are_identical(sorting, key, items + first, end - first))
+			continue;
+		if (has_more && round < MAX_BYTE_ROUNDS)
+			sort_by_weights(sorting, key, items + first, end - first, offset + width, round + 1);
+		else
+			sort_by_bytes(sorting, key, items + first, end - first, 0, 0);
 	}
 }
 
@@ -192,22 +287,62 @@ rank_runs(Sorting *sorting, OrderKey *key, uint32 run_count)
 	return true;
 }
 
+/* Guesses the order of the items, and clears their codes.  Returns the result of find_runs(). */
+static uint32
+guess_order(Sorting *sorting, const OrderKey *key, uint64 *items, uint32 count)
+{
+	if (key->ascii != NULL && key->ascii->has_weights)
+	{
+		if (sorting->ignored == NULL)
+			sorting->ignored = lake_alloc_raw(lake_current_arena(), sorting->row_mask + 1);
+		sort_by_weights(sorting, key, items, count, 0, 0);
+	}
+	else if (key->kind == ORDER_STRING)
+		sort_by_bytes(sorting, key, items, count, 0, 0);
+	for (uint32 i = 0; i < count; i++)
+		items[i] &= sorting->row_mask;
+	return find_runs(sorting, key, items, count);
+}
+
+/* Sorts runs that are near their places.  Returns false as soon as they turn out not to be. */
+static bool
+insert_runs(ValueRun *runs, uint32 count, OrderKey *key)
+{
+	uint64		moves = 0;
+
+	for (uint32 i = 1; i < count; i++)
+	{
+		ValueRun	run = runs[i];
+		uint32		place = i;
+
+		CHECK_FOR_INTERRUPTS();
+		for (; place > 0 && compare_runs(&runs[place - 1], &run, key) > 0; place--)
+			runs[place] = runs[place - 1];
+		runs[place] = run;
+		moves += i - place;
+		if (moves > i + SPARE_MOVES)
+			return false;
+	}
+	return true;
+}
+
 /* Computes codes for a key of any kind.  This can reorder the items, and clears their codes. */
 static void
 encode_ranks(Sorting *sorting, OrderKey *key, uint64 *items, uint32 count)
 {
-	uint32		run_count;
+	uint32		run_count = guess_order(sorting, key, items, count);
 
-	if (key->kind == ORDER_STRING)
-		sort_by_bytes(sorting, key, items, count, 0, 0);
-	for (uint32 i = 0; i < count; i++)
-		items[i] &= sorting->row_mask;
-	run_count = find_runs(sorting, key, items, count);
+	if (key->ascii != NULL && ascii_order_expect(key->ascii, run_count - Min(run_count, 1)))
+		run_count = guess_order(sorting, key, items, count);
 	if (rank_runs(sorting, key, run_count))
 		return;
-	for (uint32 i = 0; i < run_count; i++)
-		sorting->runs[i].abbreviation = order_key_abbreviate(key, sorting->runs[i].value);
-	sort_runs(sorting->runs, run_count, key);
+	if (key->ascii == NULL || !key->ascii->has_weights ||
+		!insert_runs(sorting->runs, run_count, key))
+	{
+		for (uint32 i = 0; i < run_count; i++)
+			sorting->runs[i].abbreviation = order_key_abbreviate(key, sorting->runs[i].value);
+		sort_runs(sorting->runs, run_count, key);
+	}
 	if (!rank_runs(sorting, key, run_count))
 		elog(ERROR, "comparison function for type %u is inconsistent", key->type->base);
 }
@@ -371,6 +506,7 @@ memory_sort(OrderKey *keys, int key_count, const WordColumn *columns, uint32 *ro
 	word_free_large(arena, items, count * sizeof(uint64));
 	word_free_large(arena, sorting.codes, count * sizeof(uint64));
 	word_free_large(arena, sorting.runs, sorting.run_capacity * sizeof(ValueRun));
+	lake_free(arena, sorting.ignored);
 }
 
 Size

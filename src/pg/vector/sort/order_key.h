@@ -9,8 +9,8 @@
 #include "utils/sortsupport.h"
 
 #include "pg/vector/expr/vector_type.h"
+#include "pg/vector/function/ascii_order.h"
 #include "pg/vector/node/vector_node.h"
-#include "pg/vector/sort/ascii_order.h"
 
 /* What is known about the order, apart from its comparison function */
 typedef enum OrderKind

@@ -17,6 +17,7 @@
 #include "catalog/pg_collation.h"
 #include "catalog/pg_database.h"
 #include "miscadmin.h"
+#include "port/pg_bitutils.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 #include "utils/varlena.h"
@@ -25,20 +26,23 @@
 #include "pg/util/collation_order.h"
 #include "pg/util/compat.h"
 #include "pg/util/system_scan.h"
+#include "pg/vector/function/ascii_order.h"
 #include "pg/vector/function/function_kernel.h"
-#include "pg/vector/sort/ascii_order.h"
 
 #define FIRST_PRINTABLE ' '
 #define PRINTABLE_COUNT ('~' - FIRST_PRINTABLE + 1)
 
 /* Besides 0 for unknown, these are below all other weights. */
 #define END_WEIGHT	1
-#define IGNORED		2
+#define IGNORED		ASCII_IGNORED
 
 #define HIGH_BITS	UINT64CONST(0x8080808080808080)
 
 /* Determining the weights takes about this many comparisons, which a short query should save. */
 #define CALLS_BEFORE_WEIGHTS 10000
+
+/* Those are of short strings.  A longer one counts as another call for each so many bytes. */
+#define BYTES_PER_CALL 4
 
 /* A string of one or two characters */
 typedef struct Sample
@@ -165,6 +169,19 @@ ascii_order_create(Oid collation)
 	return order;
 }
 
+bool
+ascii_order_expect(AsciiOrder *order, uint32 count)
+{
+	if (order->is_bytewise || order->calls_left == 0)
+		return false;
+	order->calls_left -= Min(count, order->calls_left);
+	if (order->calls_left > 0)
+		return false;
+	order->has_weights = !has_custom_rules(order->collation) && determine_weights(order);
+	elog(DEBUG1, "collation %s weights for ASCII", order->has_weights ? "has" : "has no");
+	return order->has_weights;
+}
+
 /* ---- comparing ---- */
 
 static inline int
@@ -196,9 +213,13 @@ compare_weights(const AsciiOrder *order, LakeBytes a, LakeBytes b)
 	for (; i + sizeof(uint64) <= length; i += sizeof(uint64))
 	{
 		uint64		bytes = bits_load_u64le(a.data + i);
+		uint64		stops = (bytes ^ bits_load_u64le(b.data + i)) | (bytes & HIGH_BITS);
 
-		if (bytes != bits_load_u64le(b.data + i) || (bytes & HIGH_BITS) != 0)
+		if (stops != 0)
+		{
+			i += pg_rightmost_one_pos64(stops) / BITS_PER_BYTE;
 			break;
+		}
 	}
 	j = i;
 	do
@@ -231,10 +252,6 @@ ascii_order_compare(AsciiOrder *order, Word a, Word b)
 
 		return result != 0 ? result : (int) left.len - (int) right.len;
 	}
-	if (order->calls_left > 0 && --order->calls_left == 0)
-	{
-		order->has_weights = !has_custom_rules(order->collation) && determine_weights(order);
-		elog(DEBUG1, "collation %s weights for ASCII", order->has_weights ? "has" : "has no");
-	}
+	(void) ascii_order_expect(order, 1 + Min(left.len, right.len) / BYTES_PER_CALL);
 	return 0;
 }

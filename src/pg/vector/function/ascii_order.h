@@ -6,6 +6,9 @@
 
 #include "kernel/word.h"
 
+/* The weight of a character that decides only between strings whose other weights tie */
+#define ASCII_IGNORED 2
+
 typedef struct AsciiOrder
 {
 	Oid			collation;
@@ -18,6 +21,12 @@ typedef struct AsciiOrder
 
 /* Returns a palloc'd order, or NULL if the collation is invalid or nondeterministic. */
 extern AsciiOrder *ascii_order_create(Oid collation);
+
+/*
+ * Notes that count comparisons will call the collation, and determines the weights once those have
+ * cost as much.  Returns true if the order has thereby gained weights.
+ */
+extern bool ascii_order_expect(AsciiOrder *order, uint32 count);
 
 /*
  * Compares two non-null words of type text.  The result has the sign of bttextcmp()'s, or is 0
