@@ -65,6 +65,14 @@ SELECT verify_order('SELECT DISTINCT ON (d) d FROM @ ORDER BY d');
 SELECT is_counted('SELECT DISTINCT ON (k) * FROM @ ORDER BY k, ts DESC', 'Rows Removed by Bound');
 SET work_mem = '64kB';
 SELECT verify_order('SELECT DISTINCT ON (url) * FROM @ ORDER BY url, ts DESC, id');
+-- Later rows displace those that have not fitted in memory, so they are never sorted.
+SELECT properties(q, '{Rows Removed by Bound}', 'ANALYZE'), verify_order(q)
+FROM format('SELECT DISTINCT ON (big) * FROM @ ORDER BY big, id DESC') q;
+SELECT verify_order($$SELECT n, ARRAY(SELECT DISTINCT ON (big) url FROM @ WHERE id % 7 <> n ORDER BY big, id DESC)
+                      FROM generate_series(1, 2) n$$);
+-- The groups of the bound outgrow their memory.
+SELECT verify($$SELECT md5(string_agg(id::text, ',')) FROM (
+    SELECT DISTINCT ON (v) id FROM (SELECT id, rpad(md5((id % 1700)::text), 9000) COLLATE "C" AS v FROM @) s ORDER BY v, id DESC) q$$);
 SET temp_file_limit = '64kB';
 SELECT answer('SELECT * FROM @ ORDER BY url', 'lake') ~ '^53400';
 RESET temp_file_limit;

@@ -62,6 +62,12 @@ group_bound_lookup(GroupBound *bound, const WordColumn *keys, uint32 count)
 	return (WordColumn) {groups, NULL, GENERATION_PERMANENT};
 }
 
+bool
+group_bound_is_complete(const GroupBound *bound)
+{
+	return !bound->groups->is_full;
+}
+
 /*
  * Computes the score of a row, or returns false.  A decimal is rounded to the nearest
  * double, which preserves the order of values with different scales.

@@ -29,6 +29,9 @@ extern WordColumn group_bound_lookup(GroupBound *bound, const WordColumn *keys, 
 extern uint32 group_bound_filter(const GroupBound *bound, const WordColumn *groups,
 								 const WordColumn *key, uint32 count, uint32 *rows);
 
+/* Have all groups so far found room? */
+extern bool group_bound_is_complete(const GroupBound *bound);
+
 /* Lets rows tighten the filter.  No row may be added twice. */
 extern void group_bound_add(GroupBound *bound, const WordColumn *groups, const WordColumn *key,
 							uint32 count);

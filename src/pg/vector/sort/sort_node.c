@@ -5,6 +5,9 @@
  * temporary file as a run.  If there are too many runs to merge at once, further passes
  * merge them into longer ones.
  *
+ * If only the first rows of each group are needed, later input may yet displace most of the rows in
+ * memory.  So those are written unsorted, and only the ones that remain in the end are sorted.
+ *
  * A parallel-aware sort exchanges its input with the other processes, and then sorts and
  * returns each partition that it claims.
  */
@@ -63,6 +66,7 @@ typedef struct VectorSort
 	MemoryContext buffer_context;	/* NULL before the first row is fetched */
 	ColumnBuffer buffer;
 	GroupBound *bound;			/* NULL after the input has been read */
+	RunFile    *postponed;		/* unsorted rows with group numbers; or NULL */
 	RunFile    *file;			/* NULL if the rows fit in memory */
 	RunMerge   *merge;
 	uint32	   *order;			/* the rows of the buffer, sorted */
@@ -93,9 +97,9 @@ buffer_size(const VectorSort *sort)
 												  sort->buffer.columns);
 }
 
-/* Sets the order of the buffer's rows, apart from those that the bound rejects by now. */
+/* Lists the buffer's rows in sort->order, apart from those that the bound rejects by now. */
 static void
-sort_buffer(VectorSort *sort)
+select_rows(VectorSort *sort)
 {
 	MemoryContext caller = MemoryContextSwitchTo(sort->buffer_context);
 	const WordColumn *columns = sort->buffer.columns;
@@ -114,26 +118,53 @@ sort_buffer(VectorSort *sort)
 		radix_poll(i);
 	}
 	sort->discarded += sort->buffer.count - count;
-	memory_sort(sort->keys, sort->key_count, columns, sort->order, count);
 	sort->order_count = count;
 	sort->first = sort->end = 0;
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+sort_buffer(VectorSort *sort)
+{
+	MemoryContext caller = MemoryContextSwitchTo(sort->buffer_context);
+
+	select_rows(sort);
+	memory_sort(sort->keys, sort->key_count, sort->buffer.columns, sort->order, sort->order_count);
 	MemoryContextSwitchTo(caller);
 }
 
 /* ---- runs ---- */
 
 static RunFile *
-create_file(VectorSort *sort)
+create_file(VectorSort *sort, int width)
 {
 	MemoryContext context = AllocSetContextCreate(sort->context, "lake sorted runs",
 												  ALLOCSET_DEFAULT_SIZES);
 	RunFile    *file = MemoryContextAllocZero(context, sizeof *file);
 
 	file->context = context;
-	file->store = block_store_create(lake_arena_of(context), sort->types, sort->width, 0,
+	file->store = block_store_create(lake_arena_of(context), sort->types, width, 0,
 									 &sort->node.spilled.bytes);
 	file->bounds = MemoryContextAllocZero(context, sizeof *file->bounds);
 	return file;
+}
+
+/* Appends the rows in sort->order to a file that has "width" columns, and empties the buffer. */
+static void
+write_rows(VectorSort *sort, RunFile *file, int width)
+{
+	for (uint32 done = 0; done < sort->order_count; done += VECTOR_ROWS)
+	{
+		MemoryContext caller = batch_memory_begin(&sort->node.memory);
+		uint32		count = Min(sort->order_count - done, VECTOR_ROWS);
+
+		block_store_add(file->store,
+						word_select_all(lake_current_arena(), sort->buffer.columns, width,
+										sort->order + done, count), count);
+		MemoryContextSwitchTo(caller);
+	}
+	column_buffer_clear(&sort->buffer);
+	sort->order_count = 0;
 }
 
 /* Sorts the buffer, and appends it to the current run of a file. */
@@ -141,18 +172,7 @@ static void
 write_buffer(VectorSort *sort, RunFile *file)
 {
 	sort_buffer(sort);
-	for (uint32 done = 0; done < sort->order_count; done += VECTOR_ROWS)
-	{
-		MemoryContext caller = batch_memory_begin(&sort->node.memory);
-		uint32		count = Min(sort->order_count - done, VECTOR_ROWS);
-
-		block_store_add(file->store,
-						word_select_all(lake_current_arena(), sort->buffer.columns, sort->width,
-										sort->order + done, count), count);
-		MemoryContextSwitchTo(caller);
-	}
-	column_buffer_clear(&sort->buffer);
-	sort->order_count = 0;
+	write_rows(sort, file, sort->width);
 }
 
 static void
@@ -166,7 +186,7 @@ static void
 spill_buffer(VectorSort *sort)
 {
 	if (sort->file == NULL)
-		sort->file = create_file(sort);
+		sort->file = create_file(sort, sort->width);
 	write_buffer(sort, sort->file);
 	end_run(sort->file);
 	sort->node.spilled.partitions++;
@@ -191,7 +211,7 @@ begin_merge(VectorSort *sort)
 		MemoryContextSwitchTo(caller);
 		if (file->count <= fan_in)
 			break;
-		sort->file = create_file(sort);
+		sort->file = create_file(sort, sort->width);
 		for (int first = 0; first < file->count; first += fan_in)
 		{
 			run_merge_start(sort->merge, file->bounds + first, Min(fan_in, file->count - first));
@@ -271,11 +291,57 @@ read_batch(VectorSort *sort)
 	return total > 0;
 }
 
+static bool
+is_full(const VectorSort *sort, Size limit)
+{
+	return buffer_size(sort) > limit || sort->buffer.count > MEMORY_SORT_MAX_ROWS - VECTOR_ROWS;
+}
+
 static void
 spill_if_full(VectorSort *sort, Size limit)
 {
-	if (buffer_size(sort) > limit || sort->buffer.count > MEMORY_SORT_MAX_ROWS - VECTOR_ROWS)
+	if (is_full(sort, limit))
 		spill_buffer(sort);
+}
+
+static void
+postpone_buffer(VectorSort *sort)
+{
+	if (sort->postponed == NULL)
+		sort->postponed = create_file(sort, sort->width + 1);
+	select_rows(sort);
+	write_rows(sort, sort->postponed, sort->width + 1);
+}
+
+/* Adds the postponed rows that the bound still accepts to the buffer, in their original order. */
+static void
+resume_postponed(VectorSort *sort, Size limit)
+{
+	BlockCursor cursor = {0};
+	uint32		total;
+
+	if (sort->postponed == NULL)
+		return;
+	postpone_buffer(sort);
+	block_store_flush(sort->postponed->store);
+	while ((total = block_store_next(sort->postponed->store, &cursor)) > 0)
+	{
+		MemoryContext caller = batch_memory_begin(&sort->node.memory);
+		uint32	   *rows = palloc_array(uint32, total);
+		const WordColumn *key = &cursor.columns[sort->keys[sort->group_key_count].column];
+		uint32		count = group_bound_filter(sort->bound, &cursor.columns[sort->width], key,
+											   total, rows);
+
+		column_buffer_add(&sort->buffer,
+						  word_select_all(lake_current_arena(), cursor.columns, sort->width + 1,
+										  rows, count), 0, count);
+		sort->discarded += total - count;
+		MemoryContextSwitchTo(caller);
+		spill_if_full(sort, limit);
+	}
+	block_store_discard(sort->postponed->store);
+	MemoryContextDelete(sort->postponed->context);
+	sort->postponed = NULL;
 }
 
 static void
@@ -308,7 +374,16 @@ read_input(VectorSort *sort)
 		MemoryContextSwitchTo(caller);
 	}
 	while (read_batch(sort))
-		spill_if_full(sort, limit);
+	{
+		if (sort->bound == NULL || !group_bound_is_complete(sort->bound))
+		{
+			resume_postponed(sort, limit);
+			spill_if_full(sort, limit);
+		}
+		else if (is_full(sort, limit))
+			postpone_buffer(sort);
+	}
+	resume_postponed(sort, limit);
 	end_input(sort);
 }
 
@@ -319,7 +394,7 @@ free_rows(VectorSort *sort)
 {
 	MemoryContextReset(sort->context);
 	sort->buffer_context = NULL;
-	sort->file = NULL;
+	sort->file = sort->postponed = NULL;
 	sort->first = sort->end = sort->order_count = 0;
 }
 
