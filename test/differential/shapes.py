@@ -159,6 +159,9 @@ SELECT name, u FROM large EXCEPT SELECT name, u FROM large WHERE id % 3 = 0;
 SELECT x.id, y.name FROM {few} x {join} large y ON y.id BETWEEN x.id * 100 AND x.id * 100 + x.k AND x.key = y.i2;
 SELECT y.id, x.id FROM large y LEFT JOIN {few} x ON x.id = y.k OR x.k = y.id;
 SELECT id, count(*) OVER w, sum(cost) OVER w FROM large WINDOW w AS ({range});
+SELECT count(*) FROM large GROUP BY {key}, k ORDER BY 1 DESC LIMIT 5;
+SELECT k, i2, count({key}), sum(cost) FROM large GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 12;
+SELECT k, i2, count(DISTINCT {key}) FROM large GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 3;
 SELECT DISTINCT ON (k) id, s, name FROM large ORDER BY k, {order} DESC, id;
 
 -- Text in a locale, with enough comparisons for its weights to be used, and joins on arrays

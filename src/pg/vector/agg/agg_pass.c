@@ -23,6 +23,9 @@
 #include "pg/vector/agg/agg_input.h"
 #include "pg/vector/agg/agg_local.h"
 #include "pg/vector/agg/agg_pass.h"
+#include "pg/vector/agg/count_bound.h"
+#include "pg/vector/agg/top_groups.h"
+#include "types/selection_vector.h"
 
 /* Partitions with this many bytes of groups stay in the CPU cache. */
 #define PARTITION_BYTES		((Size) 1 << 20)
@@ -364,6 +367,13 @@ fetch_batch(VectorAgg *agg, BatchSource *source, InputBatch *batch)
 	WordColumn *known = palloc0(sizeof *known * agg->input_width);
 
 	*batch = (InputBatch) {agg->reader.rows, only_group, agg->reader.count};
+	if (agg->is_needed != NULL)
+	{
+		uint32	   *rows = palloc_array(uint32, batch->count);
+
+		batch->count = selection_keep(batch->rows, batch->count, agg->is_needed, rows);
+		batch->rows = rows;
+	}
 	if (has_enough_groups(agg) && agg->is_grouped)
 		filter_by_keys(agg, source, batch);
 	if (batch->count == 0)
@@ -453,6 +463,8 @@ consume_batch(VectorAgg *agg, BatchSource *source)
 		fetch_batch(agg, source, &batch);
 		if (batch_reader_end(&agg->reader) && batch.count + batch.absent_count > 0)
 			apply_batch(agg, &batch);
+		if (agg->is_needed != NULL && !agg->reader.attempt.is_abandoned)
+			agg->is_needed += count;
 	}
 	MemoryContextSwitchTo(caller);
 	return count > 0;
@@ -543,12 +555,44 @@ next_claimed(VectorAgg *agg)
 	return true;
 }
 
+/* Starts a stage of the current partition, and returns the source of its rows. */
+static BatchSource *
+begin_stage(VectorAgg *agg, AggStage stage, bool is_spilled)
+{
+	agg->stage = stage;
+	if (is_spilled)
+	{
+		hash_spill_rewind(agg->spills[stage]);
+		return agg->spilled[stage];
+	}
+	select_claimed(agg, stage);
+	return agg->exchange->claimed;
+}
+
+/* Finds the rows of the current partition whose groups may be large enough, if that pays. */
+static void
+find_needed_rows(VectorAgg *agg, bool is_spilled)
+{
+	uint32		needed;
+
+	if (agg->count_bound == NULL ||
+		!count_bound_begin(agg->count_bound, agg->expected_rows,
+						   top_groups_min_count(agg->top_groups)))
+		return;
+	for (AggStage stage = AGG_STAGE_ROWS; stage <= AGG_STAGE_STATES; stage++)
+		count_bound_add(agg->count_bound, begin_stage(agg, stage, is_spilled));
+	agg->is_needed = count_bound_finish(agg->count_bound, &needed);
+	agg->rows_skipped += agg->expected_rows - needed;
+	agg->expected_rows = needed;
+}
+
 /* Aggregates the input of the next pass.  Returns false if there is none. */
 static bool
 read_next_input(VectorAgg *agg)
 {
 	bool		is_spilled = next_spilled(agg);
 
+	agg->is_needed = NULL;
 	if (!is_spilled && !exchange_is_active(agg->exchange))
 	{
 		if (agg->groups != NULL)
@@ -563,13 +607,15 @@ read_next_input(VectorAgg *agg)
 	}
 	if (!is_spilled && !next_claimed(agg))
 		return false;
+	find_needed_rows(agg, is_spilled);
 	begin_pass(agg);
+	if (agg->expected_rows == 0)
+		return true;
 	for (AggStage stage = AGG_STAGE_ROWS; stage <= AGG_STAGE_STATES; stage++)
 	{
-		agg->stage = stage;
-		if (!is_spilled)
-			select_claimed(agg, stage);
-		while (consume_batch(agg, is_spilled ? agg->spilled[stage] : agg->exchange->claimed))
+		BatchSource *source = begin_stage(agg, stage, is_spilled);
+
+		while (consume_batch(agg, source))
 			;
 	}
 	return true;

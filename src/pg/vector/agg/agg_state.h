@@ -68,6 +68,9 @@ typedef enum AggStage
 /* See agg_local.c. */
 typedef struct LocalAgg LocalAgg;
 
+/* See count_bound.c. */
+typedef struct CountBound CountBound;
+
 typedef struct VectorAgg
 {
 	VectorNode	node;
@@ -89,6 +92,9 @@ typedef struct VectorAgg
 	VectorExpr *top_groups;		/* NULL without ORDER BY and LIMIT */
 	uint32		enough_groups;	/* if any groups will do; otherwise 0 */
 	KeyFilter **key_filters;	/* by key, once there are enough groups */
+	CountBound *count_bound;	/* NULL unless top_groups goes by a count */
+	const uint8 *is_needed;		/* for the next rows of the pass; NULL if all */
+	uint64		rows_skipped;	/* by those flags, for EXPLAIN ANALYZE */
 
 	/* If the node is parallel-aware */
 	Exchange   *exchange;		/* NULL otherwise */
