@@ -5,8 +5,13 @@
  * their leading bits are the preferred slot, so the table can grow without
  * reading any record.  The slots and records of a batch are prefetched, which
  * lets their cache misses overlap.
+ *
+ * Whether a key is present, and whether its slot is the preferred one, cannot be predicted, and a
+ * mispredicted branch keeps cache misses from overlapping.  So for a large table, a batch is first
+ * divided without branches into the rows whose hashes are present and the others.
  */
 #include "kernel/key_table.h"
+#include "types/selection_vector.h"
 
 #define MIN_SLOT_BITS		6
 #define HASH_MASK			(~UINT64_C(0) << 32)
@@ -193,48 +198,71 @@ has_plain_columns(const RecordArray *records, const WordColumn *columns)
 }
 
 /*
- * Loads the slots of a batch, the records that they probably lead to, and the values of
- * those.  A mispredicted branch would keep the cache misses from overlapping, so each
- * step has its own loop without any.
+ * Loads the records of some rows, and the values that their keys point to.
  *
  * Unless this is inlined, GCC concludes that it has no effect, and removes the call.
  */
 static inline __attribute__((always_inline))
 void
-prefetch(const KeyTable *table, const uint64_t *hashes, uint32_t count)
+prefetch_records(const KeyTable *table, const uint32_t *ids, const uint32_t *rows, uint32_t count)
 {
-	const uint64_t *slots = table->slots;
-	int			shift = 64 - table->slot_bits;
-	size_t		mask = ((size_t) 1 << table->slot_bits) - 1;
-	uint32_t	ids[VECTOR_ROWS];
-	uint32_t	found = 0;
-
-	for (uint32_t i = 0; i < count; i++)
-		__builtin_prefetch(&slots[hashes[i] >> shift]);
 	for (uint32_t i = 0; i < count; i++)
 	{
-		size_t		position = hashes[i] >> shift;
-		uint64_t	slot = slots[(position + ((slots[position] ^ hashes[i]) >> 32 != 0)) & mask];
-
-		ids[found] = (uint32_t) slot - 1;
-		found += (slot != 0) & ((slot ^ hashes[i]) >> 32 == 0);
-	}
-	for (uint32_t i = 0; i < found; i++)
-	{
-		const uint8_t *record = record_at(&table->records, ids[i]);
+		const uint8_t *record = record_at(&table->records, ids[rows[i]]);
 
 		__builtin_prefetch(record);
 		__builtin_prefetch(record + table->records.width - 1);
 	}
 	for (int key = 0; key < table->key_count; key++)
 	{
-		for (uint32_t i = 0; i < found && table->records.columns[key].has_pointers; i++)
+		for (uint32_t i = 0; i < count && table->records.columns[key].has_pointers; i++)
 		{
-			Word		value = ((const Word *) record_at(&table->records, ids[i]))[key];
+			Word		value = ((const Word *) record_at(&table->records, ids[rows[i]]))[key];
 
 			__builtin_prefetch(word_to_pointer(value));
 			__builtin_prefetch(word_to_pointer((Word) ((uint64_t) value + 64)));
 		}
+	}
+}
+
+/* What the first slots of each row of a batch have shown */
+typedef struct Guesses
+{
+	uint32_t	positions[VECTOR_ROWS]; /* where the search continues */
+	uint8_t		is_found[VECTOR_ROWS];	/* has that slot the row's hash? */
+	uint8_t		is_open[VECTOR_ROWS];	/* must the search continue? */
+} Guesses;
+
+/* Returns 1 if a slot is in use for another hash, and otherwise 0. */
+static inline size_t
+is_other(uint64_t slot, uint64_t hash)
+{
+	return (slot != 0) & ((slot ^ hash) >> 32 != 0);
+}
+
+/* Sets the number of each row to that of the record with its hash, or to RECORD_NONE. */
+static void
+guess_records(const KeyTable *table, const uint64_t *hashes, uint32_t count, bool inserts,
+			  Guesses *restrict guesses, uint32_t *restrict ids)
+{
+	const uint64_t *slots = table->slots;
+	int			shift = 64 - table->slot_bits;
+	size_t		mask = ((size_t) 1 << table->slot_bits) - 1;
+
+	for (size_t row = 0; row < count; row++)
+	{
+		uint64_t	hash = hashes[row];
+		size_t		position = hash >> shift;
+		uint64_t	slot;
+		uint32_t	is_found;
+
+		position = (position + is_other(slots[position], hash)) & mask;
+		slot = slots[position];
+		is_found = (slot != 0) & ((slot ^ hash) >> 32 == 0);
+		ids[row] = RECORD_NONE ^ ((RECORD_NONE ^ ((uint32_t) slot - 1)) & -is_found);
+		guesses->positions[row] = (uint32_t) ((position + is_other(slot, hash)) & mask);
+		guesses->is_found[row] = (uint8_t) is_found;
+		guesses->is_open[row] = (uint8_t) ((is_found ^ 1) & (inserts | (slot != 0)));
 	}
 }
 
@@ -254,43 +282,92 @@ find_slot(const KeyTable *table, const uint64_t *slots, size_t mask, size_t *pos
 	return RECORD_NONE;
 }
 
-/* Looks up one batch.  The compiler specializes this loop for each comparison. */
+/* The rows that are looked up, and what becomes of absent keys */
+typedef struct Probe
+{
+	const WordColumn *columns;
+	const uint64_t *hashes;
+	uint32_t	count;
+	OnAbsent	on_absent;
+	uint32_t	first;			/* for ABSENT_INDEX */
+} Probe;
+
+/*
+ * Searches for count rows one by one, from their positions on.  If rows is NULL, it searches for
+ * all of them from their preferred slots.
+ */
 static inline __attribute__((always_inline))
 void
-probe_rows(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
-		   uint32_t count, OnAbsent on_absent, uint32_t first, Comparison comparison,
-		   uint32_t *restrict ids)
+search_rows(KeyTable *table, Probe probe, const uint32_t *rows, uint32_t count,
+			const uint32_t *positions, Comparison comparison, uint32_t *restrict ids)
 {
 	RecordArray *records = &table->records;
 	uint64_t   *slots = table->slots;
 	int			shift = 64 - table->slot_bits;
 	size_t		mask = ((size_t) 1 << table->slot_bits) - 1;
-	bool		is_plain = on_absent == ABSENT_APPEND && has_plain_columns(records, columns);
+	bool		is_plain = probe.on_absent == ABSENT_APPEND &&
+		has_plain_columns(records, probe.columns);
 
-	for (uint32_t row = 0; row < count; row++)
+	for (uint32_t i = 0; i < count; i++)
 	{
-		size_t		position = hashes[row] >> shift;
-		uint32_t	id = find_slot(table, slots, mask, &position, hashes[row], columns, row,
+		uint32_t	row = rows != NULL ? rows[i] : i;
+		uint64_t	hash = probe.hashes[row];
+		size_t		position = rows != NULL ? positions[row] : hash >> shift;
+		uint32_t	id = find_slot(table, slots, mask, &position, hash, probe.columns, row,
 								   comparison);
 
-		if (id == RECORD_NONE && on_absent != ABSENT_IGNORE &&
+		if (id == RECORD_NONE && probe.on_absent != ABSENT_IGNORE &&
 			records->value_bytes <= table->max_value_bytes)
 		{
-			id = on_absent == ABSENT_INDEX ? first + row : records->count;
+			id = probe.on_absent == ABSENT_INDEX ? probe.first + row : records->count;
 			if (is_plain)
 			{
 				Word	   *words = record_array_append(records);
 
-				for (int i = 0; i < records->column_count; i++)
-					words[i] = columns[i].values[row];
+				for (int column = 0; column < records->column_count; column++)
+					words[column] = probe.columns[column].values[row];
 			}
-			else if (on_absent == ABSENT_APPEND)
-				record_array_add(records, columns, row);
-			slots[position] = (hashes[row] & HASH_MASK) | (id + 1);
+			else if (probe.on_absent == ABSENT_APPEND)
+				record_array_add(records, probe.columns, row);
+			slots[position] = (hash & HASH_MASK) | (id + 1);
 			table->slots_used++;
 		}
 		ids[row] = id;
 	}
+}
+
+/* Looks up one batch.  The compiler specializes these loops for each comparison. */
+static inline __attribute__((always_inline))
+void
+probe_rows(KeyTable *table, Probe probe, Comparison comparison, uint32_t *restrict ids)
+{
+	bool		is_cold = table->slot_bits >
+		(probe.count > VECTOR_ROWS / 4 ? PREFETCH_SLOT_BITS : COLD_SLOT_BITS);
+	int			shift = 64 - table->slot_bits;
+	uint32_t	rows[VECTOR_ROWS];
+	Guesses		guesses;
+	uint32_t	count;
+
+	if (!is_cold)
+	{
+		search_rows(table, probe, NULL, probe.count, NULL, comparison, ids);
+		return;
+	}
+	for (uint32_t row = 0; row < probe.count; row++)
+		__builtin_prefetch(&table->slots[probe.hashes[row] >> shift]);
+	guess_records(table, probe.hashes, probe.count, probe.on_absent != ABSENT_IGNORE, &guesses,
+				  ids);
+	count = selection_keep(word_all_rows(), probe.count, guesses.is_found, rows);
+	prefetch_records(table, ids, rows, count);
+	for (uint32_t i = 0; i < count; i++)
+	{
+		const Word *record = (const Word *) record_at(&table->records, ids[rows[i]]);
+
+		if (__builtin_expect(!keys_equal(table, record, probe.columns, rows[i], comparison), 0))
+			guesses.is_open[rows[i]] = 1;
+	}
+	count = selection_keep(word_all_rows(), probe.count, guesses.is_open, rows);
+	search_rows(table, probe, rows, count, guesses.positions, comparison, ids);
 }
 
 static void
@@ -298,18 +375,17 @@ probe_hashed(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
 			 OnAbsent on_absent, uint32_t first, uint32_t *ids)
 {
 	Comparison	comparison = choose_comparison(table, columns);
+	Probe		probe = {columns, hashes, count, on_absent, first};
 
 	key_table_reserve(table, table->slots_used + (on_absent == ABSENT_IGNORE ? 0 : count));
-	if (table->slot_bits > (count > VECTOR_ROWS / 4 ? PREFETCH_SLOT_BITS : COLD_SLOT_BITS))
-		prefetch(table, hashes, count);
 	if (comparison == COMPARE_ONE_WORD)
-		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_ONE_WORD, ids);
+		probe_rows(table, probe, COMPARE_ONE_WORD, ids);
 	else if (comparison == COMPARE_TWO_WORDS)
-		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_TWO_WORDS, ids);
+		probe_rows(table, probe, COMPARE_TWO_WORDS, ids);
 	else if (comparison == COMPARE_WORDS)
-		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_WORDS, ids);
+		probe_rows(table, probe, COMPARE_WORDS, ids);
 	else
-		probe_rows(table, columns, hashes, count, on_absent, first, comparison, ids);
+		probe_rows(table, probe, comparison, ids);
 }
 
 static void

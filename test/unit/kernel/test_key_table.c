@@ -111,10 +111,44 @@ finds_runs_and_rare_keys(LakeArena *arena)
 	CHECK(table.bitmap != NULL);
 }
 
+/* A large table is searched in steps.  Many of these strings have the same hash. */
+static void
+tells_colliding_keys_apart_in_a_large_table(LakeArena *arena)
+{
+	const WordType *type = &string_type;
+	const uint32_t limit = 60000;
+	uint32_t   *model = lake_alloc_array(arena, limit + 1, sizeof *model);
+	uint32_t	known = 0;
+	KeyTable	table;
+
+	key_table_init(&table, arena, &type, 1, 1, 0);
+	key_table_reserve(&table, limit);
+	for (int batch = 0; batch < 120; batch++)
+	{
+		LakeArena  *scope = lake_arena_create(arena, "batch");
+		const int64_t *numbers = random_numbers(scope, VECTOR_ROWS, limit, batch > 60);
+		WordColumn	column = make_column(scope, type, numbers, VECTOR_ROWS);
+		bool		inserts = batch % 3 != 0;
+		uint32_t	ids[VECTOR_ROWS];
+
+		(inserts ? key_table_insert : key_table_find) (&table, &column, VECTOR_ROWS, ids);
+		for (uint32_t i = 0; i < VECTOR_ROWS; i++)
+		{
+			uint32_t   *expected = &model[numbers[i] == NO_VALUE ? limit : numbers[i]];
+
+			if (inserts && *expected == 0)
+				*expected = ++known;
+			CHECK_INT(ids[i], *expected == 0 ? RECORD_NONE : *expected - 1);
+		}
+		lake_arena_destroy(scope);
+	}
+}
+
 static const UnitTest tests[] = {
 	UNIT(numbers_keys_in_row_order),
 	UNIT(indexes_the_first_of_equal_records),
 	UNIT(finds_runs_and_rare_keys),
+	UNIT(tells_colliding_keys_apart_in_a_large_table),
 };
 
 UNIT_MAIN(tests)
