@@ -15,6 +15,7 @@
 #include "kernel/partition_writer.h"
 
 #define BLOCK_BYTES			((size_t) 32 << 10) /* of words, and again of values */
+#define CACHE_LINE_BYTES	INT64_C(64)
 #define PARTITION_SALT		UINT64_C(0x2545f4914f6cdd1d)
 
 /* Columns are padded to a multiple of this, which lets the compiler vectorize loops. */
@@ -68,6 +69,7 @@ typedef struct WriterColumn
 	const WordType *type;
 	Word	   *words;			/* by partition and row */
 	uint8_t    *kinds;			/* likewise; NULL while all are CELL_WORD */
+	bool		is_stored;		/* false while all of its cells have been NULL */
 	int			pooled;			/* values that it has tried to add */
 	uint64_t	generation;
 	RecentValue *recent;		/* by the hash of the pointer; or NULL */
@@ -123,10 +125,7 @@ partition_writer_create(LakeArena *arena, const WordType *const *types, int colu
 	writer->room = (writer->capacity / FIRST_ROOM_DIVISOR / STRIDE + 1) * STRIDE;
 	writer->columns = lake_alloc_array(arena, (size_t) column_count, sizeof *writer->columns);
 	for (int i = 0; i < column_count; i++)
-	{
 		writer->columns[i].type = types[i];
-		writer->columns[i].words = word_alloc(arena, writer->room << bits);
-	}
 	for (int i = 0; i < writer->partition_count; i++)
 		buffer_init(&writer->values[i], arena);
 	buffer_init(&writer->block, arena);
@@ -240,8 +239,13 @@ flush_partition(PartitionWriter *writer, int partition)
 	buffer_append(block, (uint32_t[]) {count, 0}, sizeof(Word));
 	for (const WriterColumn *column = writer->columns;
 		 column < writer->columns + writer->column_count; column++)
-		encode_column(block, column->words + first,
-					  column->kinds == NULL ? NULL : column->kinds + first, count);
+	{
+		if (column->is_stored)
+			encode_column(block, column->words + first,
+						  column->kinds == NULL ? NULL : column->kinds + first, count);
+		else
+			buffer_append(block, &(ColumnHeader) {0, 0, CELL_NULL}, sizeof(ColumnHeader));
+	}
 	memcpy(block->data + sizeof count, &(uint32_t) {(uint32_t) block->len}, sizeof count);
 	buffer_append(block, values->data, values->len);
 	writer->sink(writer->arg, partition, (LakeBytes) {block->data, block->len}, count);
@@ -411,6 +415,38 @@ classify_cells(PartitionWriter *writer, WriterColumn *column, WordColumn input, 
 	}
 }
 
+/* Allocates the arrays of a column that has had only NULLs, and stores those. */
+static void
+begin_storing(PartitionWriter *writer, WriterColumn *column)
+{
+	size_t		partition_count = (size_t) writer->partition_count;
+
+	column->words = word_alloc(writer->arena, (uint32_t) partition_count * writer->room);
+	for (size_t partition = 0; partition < partition_count; partition++)
+	{
+		uint32_t	count = writer->counts[partition];
+
+		if (count == 0)
+			continue;
+		if (column->kinds == NULL)
+			column->kinds = lake_alloc_array(writer->arena, partition_count, writer->room);
+		memset(column->words + partition * writer->room, 0, count * sizeof(Word));
+		memset(column->kinds + partition * writer->room, CELL_NULL, count);
+	}
+	column->is_stored = true;
+}
+
+/* Loads the memory to which the next value will be appended, which may be beyond the buffer. */
+static inline __attribute__((always_inline))
+void
+prefetch_end(const LakeBuffer *buffer)
+{
+	Word		end = word_from_pointer(buffer->data + buffer->len);
+
+	__builtin_prefetch(word_to_pointer(end + CACHE_LINE_BYTES), 1);
+	__builtin_prefetch(word_to_pointer(end + 2 * CACHE_LINE_BYTES), 1);
+}
+
 /* Stores the rows from "first" up to "end" of a column at their places in its arrays. */
 static void
 store_cells(PartitionWriter *writer, WriterColumn *column, WordColumn input,
@@ -422,12 +458,17 @@ store_cells(PartitionWriter *writer, WriterColumn *column, WordColumn input,
 	Word	   *words = column->words;
 	uint8_t    *stored_kinds;
 
+	/* The partitions do not fit in the cache, and stores alone would miss it one at a time. */
+	for (uint32_t i = first; i < end; i++)
+		__builtin_prefetch(&words[places[i]], 1);
 	for (uint32_t i = first; i < end; i++)
 		words[places[i]] = from[i];
 	if (kinds != NULL && column->kinds == NULL)
 		column->kinds = lake_alloc_array(writer->arena, (size_t) writer->partition_count,
 										 writer->room);
 	stored_kinds = column->kinds;
+	for (uint32_t i = first; kinds != NULL && i < end; i++)
+		__builtin_prefetch(&stored_kinds[places[i]], 1);
 	for (uint32_t i = first; kinds != NULL && i < end; i++)
 	{
 		stored_kinds[places[i]] = kinds[i];
@@ -438,6 +479,7 @@ store_cells(PartitionWriter *writer, WriterColumn *column, WordColumn input,
 
 			words[places[i]] = (Word) values->len;
 			memcpy(extend(values, size), word_to_pointer(from[i]), size);
+			prefetch_end(values);
 		}
 	}
 }
@@ -452,9 +494,12 @@ enlarge_partitions(PartitionWriter *writer)
 	{
 		WriterColumn *column = &writer->columns[i];
 		uint32_t	word_count = (uint32_t) partition_count * writer->capacity;
-		Word	   *words = word_alloc(writer->arena, word_count);
+		Word	   *words;
 		uint8_t    *kinds = NULL;
 
+		if (!column->is_stored)
+			continue;
+		words = word_alloc(writer->arena, word_count);
 		if (column->kinds != NULL)
 			kinds = lake_alloc_array(writer->arena, partition_count, writer->capacity);
 		for (size_t partition = 0; partition < partition_count; partition++)
@@ -484,9 +529,14 @@ partition_writer_add(PartitionWriter *writer, const WordColumn *columns, const u
 	memset(row_bytes, 0, count * sizeof *row_bytes);
 	for (int i = 0; i < writer->column_count; i++)
 	{
-		writer->columns[i].has_pointers = !is_plain(writer->columns[i].type, columns[i], count);
-		if (writer->columns[i].has_pointers)
-			classify_cells(writer, &writer->columns[i], columns[i], count, row_bytes);
+		WriterColumn *column = &writer->columns[i];
+
+		if (!column->is_stored &&
+			(columns[i].nulls == NULL || memchr(columns[i].nulls, false, count) != NULL))
+			begin_storing(writer, column);
+		column->has_pointers = column->is_stored && !is_plain(column->type, columns[i], count);
+		if (column->has_pointers)
+			classify_cells(writer, column, columns[i], count, row_bytes);
 	}
 	for (uint32_t first = 0, end = 0; first < count; first = end)
 	{
@@ -503,7 +553,11 @@ partition_writer_add(PartitionWriter *writer, const WordColumn *columns, const u
 				row + 1 == room;
 		}
 		for (int i = 0; i < writer->column_count; i++)
-			store_cells(writer, &writer->columns[i], columns[i], partitions, places, first, end);
+		{
+			if (writer->columns[i].is_stored)
+				store_cells(writer, &writer->columns[i], columns[i], partitions, places, first,
+ end);
+		}
 		if (is_full && room < writer->capacity && writer->counts[partitions[end - 1]] == room)
 			enlarge_partitions(writer);
 		else if (is_full)

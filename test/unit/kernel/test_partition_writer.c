@@ -35,18 +35,21 @@ keep_block(void *arg, int partition, LakeBytes block, uint32_t count)
 
 /*
  * Writes rows with their position, that times a factor, and one of "values" strings, and reads
- * them back.  Returns the bytes written, and tells whether all strings were in the pool.
+ * them back.  The first null_rows strings are NULL.  Returns the bytes written, and tells whether
+ * all strings were in the pool.
  */
 static size_t
-round_trip(LakeArena *arena, int64_t factor, uint32_t values, bool *is_pooled)
+round_trip(LakeArena *arena, int64_t factor, uint32_t values, int null_rows, bool *is_pooled)
 {
-	const int64_t *keys = random_numbers(arena, ROWS, values, true);
+	int64_t    *keys = random_numbers(arena, ROWS, values, true);
 	Blocks	   *blocks = lake_alloc(arena, sizeof *blocks);
 	PartitionWriter *writer = partition_writer_create(arena, types, 3, BITS, keep_block, blocks);
 	ValuePool	pool;
 	uint32_t	total = 0;
 
 	blocks->arena = arena;
+	for (int i = 0; i < null_rows; i++)
+		keys[i] = NO_VALUE;
 	for (int first = 0; first < ROWS; first += VECTOR_ROWS)
 	{
 		Word		rows[VECTOR_ROWS];
@@ -88,7 +91,7 @@ few_values_are_pooled_and_words_are_narrowed(LakeArena *arena)
 {
 	bool		is_pooled;
 
-	CHECK(round_trip(arena, 0, 20, &is_pooled) < ROWS * 6 && is_pooled);
+	CHECK(round_trip(arena, 0, 20, 0, &is_pooled) < ROWS * 6 && is_pooled);
 }
 
 static void
@@ -98,14 +101,25 @@ any_words_and_values_come_back(LakeArena *arena)
 
 	for (int shift = 0; shift < 48; shift += 7)
 	{
-		round_trip(arena, (INT64_C(1) << shift) * (shift % 2 == 0 ? 1 : -1), ROWS, &is_pooled);
+		round_trip(arena, (INT64_C(1) << shift) * (shift % 2 == 0 ? 1 : -1), ROWS, 0, &is_pooled);
 		CHECK(!is_pooled);
 	}
+}
+
+static void
+values_can_follow_nulls(LakeArena *arena)
+{
+	bool		is_pooled;
+
+	for (int null_rows = VECTOR_ROWS; null_rows < ROWS; null_rows += 9 * VECTOR_ROWS + 1)
+		round_trip(arena, 1, 2000, null_rows, &is_pooled);
+	CHECK(round_trip(arena, 0, 2000, ROWS, &is_pooled) < ROWS * 3);
 }
 
 static const UnitTest tests[] = {
 	UNIT(few_values_are_pooled_and_words_are_narrowed),
 	UNIT(any_words_and_values_come_back),
+	UNIT(values_can_follow_nulls),
 };
 
 UNIT_MAIN(tests)
