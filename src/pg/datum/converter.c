@@ -16,6 +16,7 @@
 #include "pg/util/identity.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
+#include "types/selection_vector.h"
 
 /*
  * Discards the Datums cached for the previous dictionary.  dict_id is set
@@ -32,6 +33,69 @@ change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
 	converter->dict_id = dict->id;
 }
 
+/* Converts and caches count dictionary entries, which are distinct. */
+static void
+convert_entries(ColumnConverter *converter, const LakeDictionary *dict, const uint32 *codes,
+				uint32 count)
+{
+	static const bool no_nulls[VECTOR_ROWS];
+	LakeVector	entries = {.layout = dict->layout, .count = dict->count, .values = dict->values};
+	Datum		values[VECTOR_ROWS];
+
+	converter->budget = SIZE_MAX;
+	converter->done = count;
+	converter->convert(converter, &entries, codes, count, converter->dict_context, values,
+					   no_nulls);
+	Assert(converter->done == count);
+	if (converter->coercion != NULL)
+		coercion_apply(converter->coercion, values, no_nulls, count, converter->dict_context);
+	for (uint32 i = 0; i < count; i++)
+		converter->entries[codes[i]] = values[i];
+}
+
+/*
+ * Converts at most VECTOR_ROWS rows of a dictionary-encoded vector.  The entries that are new
+ * are converted together, since a branch on that for each row could not be predicted.
+ */
+static void
+convert_codes(ColumnConverter *converter, const LakeVector *vector, const uint32 *selection,
+			  uint32 count, Datum *values, const bool *nulls)
+{
+	Datum	   *entries = converter->entries;
+	uint8		is_new[VECTOR_ROWS];
+	uint32		rows[VECTOR_ROWS];
+	uint32		codes[VECTOR_ROWS];
+	uint32		row_count;
+	uint32		code_count = 0;
+
+	for (uint32 i = 0; i < count; i++)
+	{
+		values[i] = nulls[i] ? 0 : entries[vector->codes[selection[i]]];
+		is_new[i] = (values[i] == 0) & !nulls[i];
+	}
+	row_count = selection_keep(word_all_rows(), count, is_new, rows);
+	if (row_count == 0)
+		return;
+
+	/*
+	 * The marks that reveal repeated codes are removed before anything can
+	 * fail.
+	 */
+	for (uint32 i = 0; i < row_count; i++)
+	{
+		uint32		code = vector->codes[selection[rows[i]]];
+
+		codes[code_count] = code;
+		code_count += entries[code] == 0;
+		entries[code] = 1;
+	}
+	for (uint32 i = 0; i < code_count; i++)
+		entries[codes[i]] = 0;
+	convert_entries(converter, vector->dict, codes, code_count);
+	for (uint32 i = 0; i < row_count; i++)
+		values[rows[i]] = entries[vector->codes[selection[rows[i]]]];
+}
+
 /*
  * Converts a dictionary-encoded vector to a pass-by-reference type.  Each
  * dictionary entry is converted and coerced on first use, and then cached.
@@ -41,34 +105,14 @@ converter_dictionary_rows(ColumnConverter *converter,
 						  const LakeVector *vector, const uint32 *selection,
 						  uint32 count, Datum *values, const bool *nulls)
 {
-	const LakeDictionary *dict = vector->dict;
-	const uint32 *codes = vector->codes;
-	size_t		width = vector_layout_width(dict->layout);
 	MemoryContext caller;
-	Datum	   *entries;
 
-	if (converter->dict_id != dict->id)
-		change_dictionary(converter, dict);
-	entries = converter->entries;
+	if (converter->dict_id != vector->dict->id)
+		change_dictionary(converter, vector->dict);
 	caller = MemoryContextSwitchTo(converter->dict_context);
-	for (uint32 i = 0; i < count; i++)
-	{
-		uint32		code;
-
-		values[i] = 0;
-		if (nulls[i])
-			continue;
-		code = codes[selection[i]];
-		if (unlikely(entries[code] == 0))
-		{
-			values[i] = converter->make(converter, (const char *) dict->values + code * width);
-			if (converter->coercion != NULL)
-				coercion_apply(converter->coercion, &values[i], &nulls[i], 1,
-							   converter->dict_context);
-			entries[code] = values[i];
-		}
-		values[i] = entries[code];
-	}
+	for (uint32 done = 0; done < count; done += VECTOR_ROWS)
+		convert_codes(converter, vector, selection + done, Min(count - done, VECTOR_ROWS),
+					  values + done, nulls + done);
 	converter->generation = converter->dict_generation;
 	MemoryContextSwitchTo(caller);
 }

@@ -696,8 +696,8 @@ parse_rows(TextForm *form, Datum argument)
 }
 
 /*
- * ConvertRows function for vectors without a dictionary.  Changing the settings and preparing for
- * errors would take longer than parsing a short value, so that is done once, except for JSON.
+ * ConvertRows function for strings.  Changing the settings and preparing for errors would take
+ * longer than parsing a short value, so that is done once, except for JSON.
  */
 static void
 text_form_rows(ColumnConverter *converter, const LakeVector *vector,
