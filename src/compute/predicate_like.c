@@ -189,6 +189,47 @@ find_by_words(const LikePiece *piece, const uint8_t *text, size_t starts)
 	return NULL;
 }
 
+typedef uint8_t ByteBlock __attribute__((vector_size(16)));
+
+/* Returns nonzero for each of a block's positions at which one byte of a piece matches. */
+static inline ByteBlock
+match_block(const LikePiece *piece, size_t index, const uint8_t *text)
+{
+	ByteBlock	block;
+
+	memcpy(&block, text + index, sizeof block);
+	return (ByteBlock) ((block | piece->ignored[index]) == piece->bytes[index]);
+}
+
+/*
+ * Returns the number of leading starts that three bytes of a piece rule out, in whole blocks.
+ * There must be starts for at least one block.  Most strings do not match, and need nothing else.
+ */
+static size_t
+skip_by_blocks(const LikePiece *piece, const uint8_t *text, size_t starts)
+{
+	size_t		final = starts - sizeof(ByteBlock);
+
+	for (size_t next = 0; next < starts; next += 2 * sizeof(ByteBlock))
+	{
+		ByteBlock	marks = {0};
+		uint64_t	words[2];
+
+		/* The last blocks overlap the previous ones. */
+		for (size_t offset = next; offset <= next + sizeof marks; offset += sizeof marks)
+		{
+			const uint8_t *at = text + (offset < final ? offset : final);
+
+			marks |= match_block(piece, 0, at) & match_block(piece, piece->len / 2, at) &
+				match_block(piece, piece->len - 1, at);
+		}
+		memcpy(words, &marks, sizeof words);
+		if ((words[0] | words[1]) != 0)
+			return next < final ? next : final;
+	}
+	return starts;
+}
+
 /* Returns a pointer just past the leftmost match, or NULL if there is none. */
 static const uint8_t *
 find_piece(const LikePiece *piece, const uint8_t *text, const uint8_t *end)
@@ -198,7 +239,10 @@ find_piece(const LikePiece *piece, const uint8_t *text, const uint8_t *end)
 	if (piece->any == NULL)
 	{
 		size_t		starts = (size_t) (end - text) - piece->len + 1;
+		size_t		skipped = starts >= sizeof(ByteBlock) ? skip_by_blocks(piece, text, starts) : 0;
 
+		text += skipped;
+		starts -= skipped;
 		if (starts >= sizeof(uint64_t))
 			return find_by_words(piece, text, starts);
 		for (size_t i = 0; i < starts; i++)

@@ -322,6 +322,32 @@ compiled_patterns_agree_with_naive_matcher(LakeArena *arena)
 	}
 }
 
+/* The filler "abxbe" has the first, middle and last byte of "abxde", and is a false candidate. */
+static void
+pieces_are_found_at_every_position(LakeArena *arena)
+{
+	const LikePattern *exact = like_compile(arena, TEXT("%abxde%").bytes, false);
+	const LikePattern *folded = like_compile(arena, TEXT("%abxde%").bytes, true);
+
+	for (size_t len = 5; len < 110; len++)
+	{
+		uint8_t    *bytes = lake_alloc_raw(arena, len);
+		LakeBytes	text = {bytes, len};
+
+		for (size_t position = 0; position + 5 <= len; position++)
+		{
+			memset(bytes, '.', len);
+			if (position % 2 == 1)
+				memcpy(bytes + position / 2, "abxbe", 5);
+			CHECK(!like_matches(exact, text));
+			memcpy(bytes + position, "AbXdE", 5);
+			CHECK(!like_matches(exact, text) && like_matches(folded, text));
+			memcpy(bytes + position, "abxde", 5);
+			CHECK(like_matches(exact, text));
+		}
+	}
+}
+
 static const UnitTest tests[] = {
 	UNIT(negation_is_pushed_to_the_leaves),
 	UNIT(constants_fold_and_nested_nodes_flatten),
@@ -334,6 +360,7 @@ static const UnitTest tests[] = {
 	UNIT(text_is_written_as_sql),
 	UNIT(like_follows_sql),
 	UNIT(compiled_patterns_agree_with_naive_matcher),
+	UNIT(pieces_are_found_at_every_position),
 };
 
 UNIT_MAIN(tests)
