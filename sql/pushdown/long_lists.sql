@@ -29,6 +29,19 @@ END $$;
 SELECT attname, i.*, o.* FROM pg_attribute, matches(attname, '') i, matches(attname, 'NOT') o
 WHERE attrelid = 'h'::regclass AND attnum > 1 ORDER BY attnum;
 
+-- A list of rows is an OR, of which some rows match only the first column.  "rest" adds another arm.
+CREATE FUNCTION matches_rows(name text, rest text, OUT total bigint, OUT is_same bool) LANGUAGE plpgsql AS $$
+DECLARE
+  qual text;
+BEGIN
+  EXECUTE format($q$SELECT '(%1$I, dense) IN (' || string_agg(format('(%%L, %%s)', %1$I, dense + id %% 4 / 3), ', ') || ')'
+                    FROM h WHERE id %% 41 = 0 OR id < 7$q$, name) INTO qual;
+  EXECUTE format('SELECT count(*), array_agg(id ORDER BY id) = ARRAY(SELECT id FROM h WHERE %1$s ORDER BY id) FROM l WHERE %1$s',
+                 qual || rest) INTO total, is_same;
+END $$;
+SELECT attname, r.* FROM pg_attribute, matches_rows(attname, '') r WHERE attrelid = 'h'::regclass AND attnum > 2 ORDER BY attnum;
+SELECT r.* FROM unnest(ARRAY[' OR id = 9', ' OR dense = 9 AND sparse <> 0', ' OR skewed IS NULL AND dense < 0']) rest, matches_rows('skewed', rest) r;
+
 SET client_min_messages = warning;
 DROP SCHEMA lists CASCADE;
 DROP SERVER lists;

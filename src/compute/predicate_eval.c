@@ -14,6 +14,13 @@
 #include "types/selection_vector.h"
 #include "types/type.h"
 
+/* An OR with this many arms is preceded by IN lists for up to so many of its columns. */
+#define MIN_GUARDED_ARMS	16
+#define MAX_GUARDS			4
+
+/* With this many arms, so are its parts. */
+#define MIN_DIVIDED_ARMS	64
+
 typedef struct EvalColumn
 {
 	int32_t		field_id;
@@ -398,25 +405,45 @@ add_term(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 	leaf->term_count++;
 }
 
+/* Returns the term by which an AND compares a field with one value, or NULL. */
+static const Predicate *
+find_equality(const Predicate *arm, int32_t field_id)
+{
+	for (int i = 0; arm->op == PREDICATE_AND && i < arm->child_count; i++)
+	{
+		if (arm->children[i]->op == PREDICATE_EQ && arm->children[i]->field_id == field_id)
+			return arm->children[i];
+	}
+	return NULL;
+}
+
+/* Returns an IN list with the value that each arm of an OR requires in a term's field, or NULL. */
+static const Predicate *
+derive_list(LakeArena *arena, const Predicate *any, const Predicate *term)
+{
+	Predicate	list = {.op = PREDICATE_IN, .field_id = term->field_id, .type = term->type};
+
+	for (int i = 0; i < any->child_count; i++)
+	{
+		if (find_equality(any->children[i], term->field_id) == NULL)
+			return NULL;
+	}
+	list.value_count = any->child_count;
+	list.values = lake_alloc_array(arena, (size_t) list.value_count, sizeof *list.values);
+	for (int i = 0; i < any->child_count; i++)
+		list.values[i] = find_equality(any->children[i], term->field_id)->values[0];
+	return predicate_normalize(arena, &list);
+}
+
+static EvalNode *create_node(PredicateEvaluator *evaluator, const Predicate *predicate);
+
+/* Creates the node of an AND or OR. */
 static EvalNode *
-create_node(PredicateEvaluator *evaluator, const Predicate *predicate)
+create_combination(PredicateEvaluator *evaluator, const Predicate *predicate)
 {
 	EvalNode   *node = lake_alloc(evaluator->arena, sizeof *node);
 
 	node->op = predicate->op;
-	if (predicate->op == PREDICATE_TRUE || predicate->op == PREDICATE_FALSE)
-		return node;
-	if (predicate->op == PREDICATE_NOT)
-		lake_throw(LAKE_ERROR_INTERNAL,
-				   "cannot evaluate a predicate that is not normalized");
-	if (predicate->op != PREDICATE_AND && predicate->op != PREDICATE_OR)
-	{
-		node->leaf.column = find_column(evaluator, predicate->field_id);
-		node->leaf.type = predicate->type;
-		node->leaf.wants_null = predicate->op == PREDICATE_IS_NULL;
-		add_term(evaluator, &node->leaf, predicate);
-		return node;
-	}
 	node->children = lake_alloc_array(evaluator->arena,
 									  (size_t) predicate->child_count,
 									  sizeof(EvalNode *));
@@ -434,6 +461,83 @@ create_node(PredicateEvaluator *evaluator, const Predicate *predicate)
 			node->children[node->child_count++] = create_node(evaluator,
 															  child);
 	}
+	return node;
+}
+
+static EvalNode *create_long_or(PredicateEvaluator *evaluator, const Predicate *any, bool divides);
+
+/* Creates an OR of about as many shorter ones as each of those has arms. */
+static EvalNode *
+divide_arms(PredicateEvaluator *evaluator, const Predicate *any)
+{
+	EvalNode   *node = lake_alloc(evaluator->arena, sizeof *node);
+	int			size = MIN_GUARDED_ARMS;
+
+	while (size < any->child_count / size)
+		size++;
+	node->op = PREDICATE_OR;
+	node->children = lake_alloc_array(evaluator->arena, (size_t) (any->child_count / size + 1),
+									  sizeof(EvalNode *));
+	for (int first = 0; first < any->child_count; first += size)
+	{
+		Predicate	part = *any;
+
+		part.children += first;
+		part.child_count = any->child_count - first < size ? any->child_count - first : size;
+		node->children[node->child_count++] = create_long_or(evaluator, &part, false);
+	}
+	return node;
+}
+
+/*
+ * Returns a node that tests the IN lists that a long OR implies, and then the OR itself.  That is
+ * the form of "(a, b) IN (...)", and each row would otherwise be tested against every arm.  Many
+ * rows may pass the lists, so if "divides" is set, the parts of the OR get lists of their own.
+ */
+static EvalNode *
+create_long_or(PredicateEvaluator *evaluator, const Predicate *any, bool divides)
+{
+	const Predicate *first = any->children[0];
+	EvalNode   *node = lake_alloc(evaluator->arena, sizeof *node);
+
+	node->op = PREDICATE_AND;
+	node->children = lake_alloc_array(evaluator->arena, MAX_GUARDS + 1, sizeof(EvalNode *));
+	for (int i = 0; first->op == PREDICATE_AND && i < first->child_count && i < MAX_GUARDS; i++)
+	{
+		const Predicate *list = first->children[i]->op != PREDICATE_EQ ? NULL :
+			derive_list(evaluator->arena, any, first->children[i]);
+
+		if (list != NULL)
+			node->children[node->child_count++] = create_node(evaluator, list);
+	}
+	if (node->child_count == 0)
+		return create_combination(evaluator, any);
+	node->children[node->child_count] = divides ? divide_arms(evaluator, any) :
+		create_combination(evaluator, any);
+	node->child_count++;
+	return node;
+}
+
+static EvalNode *
+create_node(PredicateEvaluator *evaluator, const Predicate *predicate)
+{
+	EvalNode   *node;
+
+	if (predicate->op == PREDICATE_OR && predicate->child_count >= MIN_GUARDED_ARMS)
+		return create_long_or(evaluator, predicate, predicate->child_count >= MIN_DIVIDED_ARMS);
+	if (predicate->op == PREDICATE_AND || predicate->op == PREDICATE_OR)
+		return create_combination(evaluator, predicate);
+	if (predicate->op == PREDICATE_NOT)
+		lake_throw(LAKE_ERROR_INTERNAL,
+				   "cannot evaluate a predicate that is not normalized");
+	node = lake_alloc(evaluator->arena, sizeof *node);
+	node->op = predicate->op;
+	if (predicate->op == PREDICATE_TRUE || predicate->op == PREDICATE_FALSE)
+		return node;
+	node->leaf.column = find_column(evaluator, predicate->field_id);
+	node->leaf.type = predicate->type;
+	node->leaf.wants_null = predicate->op == PREDICATE_IS_NULL;
+	add_term(evaluator, &node->leaf, predicate);
 	return node;
 }
 

@@ -103,6 +103,8 @@ SELECT i4, avg(CASE WHEN i2 = 0 THEN wide38 ELSE n15 / i2 END), trim_scale(min(c
 SELECT id FROM large ORDER BY n12 / nullif(k, 0) DESC NULLS LAST, id LIMIT 7;
 SELECT DISTINCT {key} FROM large ORDER BY 1 LIMIT 20;
 SELECT k, id FROM large WHERE (k, id) > (40, 1000) ORDER BY k, id LIMIT 20;
+SELECT id FROM large WHERE (k, i2) IN ((1, 0), (2, 1), (3, 2), (3, -1), (5, 0), (8, 1), (13, 2), (21, 0), (34, 1),
+    (55, 2), (89, 0), (144, 1), (233, 2), (377, 0), (610, 1), (987, 2), (4, NULL));
 SELECT x.id, round(x.n12 / 1.19, 2), y.tz::date FROM large x {join} local y ON x.i4 = y.id
     ORDER BY x.{key}, 1, 2, 3 LIMIT 5;
 SELECT y.s, z.b, count(*), sum(x.n12 * (1 - x.n5)) FROM large x {join} local y ON x.i4 = y.id
