@@ -27,7 +27,7 @@ ROW_ERRORS = {"21000", "22012", "23502", "23514", "27000", "44000"}
 
 # Marks a query with a condition that may fail, and lists the possible errors.
 UNGUARDED = "/* unguarded */"
-UNGUARDED_ERRORS = {"22003", "22012", "22P02", "23514", "P0001"}
+UNGUARDED_ERRORS = {"22003", "22012", "2201G", "22P02", "23514", "P0001"}
 
 # name, SQLSTATE, pattern of the statement
 LIMITATIONS = [
