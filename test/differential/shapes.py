@@ -103,6 +103,8 @@ SELECT i4, avg(CASE WHEN i2 = 0 THEN wide38 ELSE n15 / i2 END), trim_scale(min(c
 SELECT id FROM large ORDER BY n12 / nullif(k, 0) DESC NULLS LAST, id LIMIT 7;
 SELECT DISTINCT {key} FROM large ORDER BY 1 LIMIT 20;
 SELECT k, id FROM large WHERE (k, id) > (40, 1000) ORDER BY k, id LIMIT 20;
+SELECT id FROM large WHERE (k, i2) IN ((1, 0), (2, 1), (3, 2), (3, -1), (5, 0), (8, 1), (13, 2), (21, 0), (34, 1),
+    (55, 2), (89, 0), (144, 1), (233, 2), (377, 0), (610, 1), (987, 2), (4, NULL));
 SELECT x.id, round(x.n12 / 1.19, 2), y.tz::date FROM large x {join} local y ON x.i4 = y.id
     ORDER BY x.{key}, 1, 2, 3 LIMIT 5;
 SELECT y.s, z.b, count(*), sum(x.n12 * (1 - x.n5)) FROM large x {join} local y ON x.i4 = y.id
@@ -159,12 +161,18 @@ SELECT name, u FROM large EXCEPT SELECT name, u FROM large WHERE id % 3 = 0;
 SELECT x.id, y.name FROM {few} x {join} large y ON y.id BETWEEN x.id * 100 AND x.id * 100 + x.k AND x.key = y.i2;
 SELECT y.id, x.id FROM large y LEFT JOIN {few} x ON x.id = y.k OR x.k = y.id;
 SELECT id, count(*) OVER w, sum(cost) OVER w FROM large WINDOW w AS ({range});
+SELECT count(*) FROM large GROUP BY {key}, k ORDER BY 1 DESC LIMIT 5;
+SELECT k, i2, count({key}), sum(cost) FROM large GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 12;
+SELECT k, i2, count(DISTINCT {key}) FROM large GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2 LIMIT 3;
+SELECT DISTINCT ON (k) id, s, name FROM large ORDER BY k, {order} DESC, id;
 
 -- Text in a locale, with enough comparisons for its weights to be used, and joins on arrays
 SELECT k, min({text}), max({text}) FROM large, generate_series(1, 3) g GROUP BY k;
 SELECT id, g, rank() OVER (ORDER BY {text}) FROM large, generate_series(1, 2) g;
 SELECT id, g, sum(k) OVER (PARTITION BY {text} ORDER BY id) FROM large, generate_series(1, 2) g;
 SELECT DISTINCT ON ({text}) id, g FROM large, generate_series(1, 2) g ORDER BY {text}, id, g;
+SELECT k, count(*) FILTER (WHERE {text} < s || g), count(*) FILTER (WHERE {text} >= 'b')
+    FROM large, generate_series(1, 3) g GROUP BY k;
 SELECT x.id, count(y.id) FROM large x LEFT JOIN changed y ON {member} GROUP BY 1;
 SELECT x.id FROM changed x WHERE {exists} (SELECT FROM large y WHERE {member});
 
