@@ -211,14 +211,14 @@ COMMENT ON TABLE lake_private.history_progress IS
   'internal: the part of each such history that is in the lake';
 
 -- The rows last for seconds, so they are neither compressed nor analyzed.
-CREATE TABLE lake_private.history_queue (
+CREATE TABLE lake_private.history_entries (
   xid bigint NOT NULL,
   committed_at timestamptz,
   log oid NOT NULL,
   data bytea NOT NULL
 ) WITH (autovacuum_vacuum_scale_factor = 0, toast_tuple_target = 8160);
-ALTER TABLE lake_private.history_queue ALTER data SET STORAGE EXTERNAL, ALTER data SET STATISTICS 0;
-COMMENT ON TABLE lake_private.history_queue IS
+ALTER TABLE lake_private.history_entries ALTER data SET STORAGE EXTERNAL, ALTER data SET STATISTICS 0;
+COMMENT ON TABLE lake_private.history_entries IS
   'internal: the entries of such histories that have not been moved to the lake yet';
 
 CREATE FUNCTION lake.keep_history(source regclass, period interval) RETURNS void
@@ -282,7 +282,7 @@ BEGIN
   FOREACH rel IN ARRAY '{lake_private.restored_places, lake_private.created_tables,
     lake_private.seen_tables, lake_private.seen_columns, lake_private.key_summaries,
     lake_private.cold_versions, lake_private.past_places, lake_private.histories,
-    lake_private.history_progress, lake_private.history_queue}'::regclass[]
+    lake_private.history_progress, lake_private.history_entries}'::regclass[]
   LOOP
     EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
       EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);

@@ -200,7 +200,7 @@ DROP TABLE visits;
 SELECT to_regclass('lake_history');
 
 RESET ROLE;
-SELECT (SELECT count(*) FROM lake_private.histories), (SELECT count(*) FROM lake_private.history_queue);
+SELECT (SELECT count(*) FROM lake_private.histories), (SELECT count(*) FROM lake_private.history_entries);
 DROP TABLE marks;
 DROP SCHEMA app CASCADE;
 DROP SERVER undo_ddl;

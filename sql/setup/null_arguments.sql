@@ -105,7 +105,7 @@ CREATE VIEW functions AS
     -- These overloads cannot have defaults, so they take nulls instead; see their own tests.
     AND (proname, pronargs) NOT IN (('mirror_schema', 4), ('attach_mirror', 5));
 
--- Only those that need a row type or a column list are left out, and none is strict.
+-- Only those that need a row type, a column list or a history are left out, and none is strict.
 SELECT function, proisstrict FROM functions LEFT JOIN calls USING (function)
 WHERE arguments IS NULL OR proisstrict ORDER BY 1;
 

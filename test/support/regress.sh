@@ -61,6 +61,14 @@ check_server()
 		echo "autovacuum is on, so tests that show plans or delete files can fail at random"
 }
 
+# The history of ordinary tables needs shared memory.
+skip_unless_preloaded()
+{
+	as_server env PATH="$PATH" psql -XqAt -d postgres -c 'SHOW shared_preload_libraries' |
+		grep -qw lakefdw || SKIP="${SKIP:-} heap_undo*"
+}
+
+skip_unless_preloaded
 copy_inputs && check_server || exit 1
 as_server env PATH="$PATH" "${pgxs%/*}/../test/regress/pg_regress" --bindir="$bindir" \
 	--inputdir="$out" --outputdir="$out" --schedule="$out/schedule" \

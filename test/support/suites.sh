@@ -182,12 +182,29 @@ check_server_log()
 	! grep -aE -A 1 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
 }
 
-suite_regress()
+# run_regress SETTING ...: runs the regression tests on a new cluster.
+run_regress()
 {
-	cluster_create || return 1
+	cluster_create "$@" || return 1
 	PG_CONFIG=$PG_CONFIG test/support/regress.sh
 	local status=$?
 	check_server_log && return $status
+}
+
+# The tests that need preloading get a cluster of their own, since the others use the test library.
+suite_regress()
+{
+	local preloaded status=0
+
+	preloaded=$(grep -ow 'heap_undo\w*' <<<"${TESTS:-$(cat test/schedule)}" | xargs)
+	if [ -n "$preloaded" ]; then
+		TESTS=$preloaded run_regress "shared_preload_libraries = 'lakefdw'" \
+			"lakefdw.maintenance_max_workers = 0" "lakefdw.mirror_interval = 0" || status=1
+		cluster_destroy
+	fi
+	run_regress || status=1
+	sum_totals "$LOG/regress.log"
+	return $status
 }
 
 # run_specs DATABASE GREP-ARG ...: runs the scheduled specs that grep selects.

@@ -1,5 +1,5 @@
 /*
- * The entries that have not been moved to the lake yet, in lake_private.history_queue.
+ * The entries that have not been moved to the lake yet, in lake_private.history_entries.
  *
  * A transaction adds one row, its *record*, just before it commits.  That has its time, its role
  * and its entries, so that a short transaction costs a single WAL record.  A long one has stored

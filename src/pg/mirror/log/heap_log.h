@@ -1,5 +1,5 @@
 /*
- * The entries that have not been moved to the lake yet, in lake_private.history_queue.
+ * The entries that have not been moved to the lake yet, in lake_private.history_entries.
  */
 #ifndef LAKE_HEAP_LOG_H
 #define LAKE_HEAP_LOG_H
@@ -8,7 +8,7 @@
 
 #include "pg/mirror/log/log_entry.h"
 
-#define HEAP_LOG_TABLE "history_queue"
+#define HEAP_LOG_TABLE "history_entries"
 
 /* Appends an entry to a series of them.  Its time and xid are not stored there. */
 extern void heap_log_append(LakeBuffer *entries, const LogEntry *entry);

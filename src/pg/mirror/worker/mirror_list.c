@@ -15,6 +15,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/cold/cold_version.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/relation/privilege.h"
@@ -175,7 +176,7 @@ lakefdw_mirror_list(PG_FUNCTION_ARGS)
 	{
 		MirrorStatus *status = mirror_status_read(lfirst_oid(cell), GetActiveSnapshot(), true);
 
-		if (status != NULL)
+		if (status != NULL && !history_is_log(lfirst_oid(cell)))
 			add_row((ReturnSetInfo *) fcinfo->resultinfo, status, obstacle);
 	}
 	return (Datum) 0;

@@ -1,0 +1,108 @@
+-- A revert of ordinary tables undoes whole transactions, and a range of them exactly.
+\getenv work LAKE_WORK
+\set here :work '/undo_whole'
+\set VERBOSITY terse
+CREATE SERVER undo_whole FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'undo_whole');
+CREATE ROLE regress_undo_heir;
+GRANT USAGE ON FOREIGN SERVER undo_whole TO regress_undo_heir;
+CREATE SCHEMA whole;
+GRANT ALL ON SCHEMA whole TO regress_undo_heir;
+SET search_path = whole;
+SET lakefdw.default_server = undo_whole;
+CREATE TABLE a (id int PRIMARY KEY, n int);
+CREATE TABLE b (id int PRIMARY KEY, n int);
+CREATE TABLE bookings (id int PRIMARY KEY, during int4range, EXCLUDE USING gist (during WITH &&));
+CREATE TABLE facts (n int) USING iceberg;
+INSERT INTO a VALUES (1, 1), (2, 1);
+INSERT INTO b VALUES (1, 1);
+INSERT INTO bookings SELECT g, int4range(g * 10, g * 10 + 10) FROM generate_series(1, 6) g;
+SELECT count(*) FROM lake.mirror_schema('whole', 'undo_whole');
+SELECT count(*) FROM lake.keep_schema_history('whole', '5 days');
+CALL lake.refresh_mirrors();
+CREATE FUNCTION last_id() RETURNS bigint RETURN (SELECT id FROM lake.transactions('whole') ORDER BY committed_at DESC LIMIT 1);
+CREATE FUNCTION undo(id bigint, on_conflict text = 'error', force boolean = false) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  detail text;
+BEGIN
+  RETURN (SELECT string_agg(rel::text, ', ' ORDER BY rel::text)
+          FROM lake.revert_transactions(ARRAY[id], on_conflict, force));
+EXCEPTION WHEN OTHERS THEN
+  GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
+  RETURN SQLSTATE || ': ' || detail;
+END $$;
+
+-- A range contains a revert that has skipped a row and made another change.
+SELECT now() AS start \gset
+UPDATE a SET n = 2;
+SELECT last_id() AS job \gset
+UPDATE a SET n = 3 WHERE id = 2;
+BEGIN;
+SELECT undo(:job, 'skip');
+UPDATE b SET n = 5;
+COMMIT;
+SELECT count(*) > 0 FROM lake.revert_schema('whole', since => :'start');
+SELECT * FROM (TABLE a UNION ALL TABLE b) t ORDER BY 1;
+
+-- Ranges that adjoin have been shifted.
+BEGIN;
+DO $$ BEGIN FOR i IN REVERSE 6..1 LOOP
+  UPDATE bookings SET during = int4range(i * 10 + 5, i * 10 + 15) WHERE id = i;
+END LOOP; END $$;
+COMMIT;
+SELECT undo(last_id());
+SELECT array_agg(during ORDER BY id) FROM bookings;
+
+-- A rollback must see all changes that precede its locks.
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+SELECT FROM lake.rollback_to_timestamp('a', :'start');
+ROLLBACK;
+
+-- The history of one table has lost the transaction, before and after its entries have moved.
+BEGIN;
+UPDATE a SET n = 7;
+ALTER TABLE b ALTER n TYPE int USING n + 1;
+INSERT INTO b VALUES (2, 2);
+COMMIT;
+SELECT last_id() AS converted \gset
+SELECT undo(:converted);
+CALL lake.refresh_mirrors();
+SELECT undo(:converted);
+
+-- Only the lake table remembers the transaction.
+BEGIN;
+UPDATE b SET n = 9;
+INSERT INTO facts VALUES (1);
+COMMIT;
+SELECT last_id() AS mixed \gset
+SELECT lake.keep_history('b', '0');
+SELECT undo(:mixed);
+SELECT undo(:mixed, force => true);
+
+-- Null arguments
+SELECT lake.keep_history('a', NULL);
+SELECT lake.keep_schema_history(NULL, '1 day');
+SELECT lake.keep_schema_history('whole', NULL);
+SELECT lake.revert_transactions(NULL);
+SELECT lake.revert_transactions('{NULL}');
+
+-- A log is not a mirror.
+SELECT count(*) FROM lake.mirrors WHERE mirror = 'lake_history'::regclass;
+CREATE TABLE copy (LIKE lake_history);
+SELECT lake.attach_mirror('copy', 'lake_history', 'committed_at', '2000-01-01');
+
+-- A table leaves the log of its former owner at once.
+SELECT lake.keep_history('bookings', '0');
+ALTER TABLE a OWNER TO regress_undo_heir;
+UPDATE a SET n = 8;
+SELECT to_regclass('lake_history'), (SELECT count(*) FROM lake_private.history_entries);
+SELECT * FROM lake.at(NULL::a, as_of => now());
+CALL lake.refresh_mirrors();
+SELECT relowner::regrole FROM pg_class WHERE oid = 'lake_history'::regclass;
+UPDATE a SET n = 9;
+SELECT undo(last_id());
+TABLE a ORDER BY 1;
+
+SET client_min_messages = warning;
+DROP SCHEMA whole CASCADE;
+DROP SERVER undo_whole;
+DROP ROLE regress_undo_heir;
