@@ -22,12 +22,14 @@ CREATE TABLE promotions AS SELECT generate_series(1, 50) AS product;
 SELECT region, category, sum(amount) AS revenue FROM sales JOIN promotions USING (product)
   JOIN customers c ON c.id = customer JOIN products p ON p.id = product
 GROUP BY 1, 2 ORDER BY 3 DESC LIMIT 3;
--- 3. A night job turns dollars into cents, and empties a table.  Good work goes on meanwhile.
+-- 3. A night job turns dollars into cents, and empties an ordinary table.  Good work goes on.
 CREATE SCHEMA shop;
 ALTER TABLE sales ADD PRIMARY KEY (id);
 ALTER TABLE sales SET SCHEMA shop;
-CREATE TABLE shop.refunds USING iceberg AS SELECT 7 AS id;
+CREATE TABLE shop.refunds (id int PRIMARY KEY);
 SET search_path = public, shop;
+INSERT INTO refunds VALUES (7);
+SELECT lake.keep_history(lake.mirror('refunds'), '5 days') \gset
 CREATE ROLE etl IN ROLE pg_read_all_data, pg_write_all_data;
 SELECT now() AS evening \gset
 SET SESSION AUTHORIZATION etl;
@@ -40,9 +42,9 @@ INSERT INTO refunds VALUES (42);
 -- 4. Look at the past.
 SELECT (SELECT max(amount) FROM sales) AS now,
   (SELECT max(amount) FROM lake.at(NULL::sales, as_of => :'evening')) AS in_the_evening;
--- 5. Undo the job in one call.  The later work is kept, even in the same rows.
+-- 5. Undo the job in both tables with one call.  The later work is kept, even in the same rows.
 SELECT rel, rows_added, rows_removed, rows_combined
-FROM lake.revert_schema('shop', since => :'evening', committed_by => 'etl');
+FROM lake.revert_schema('shop', since => :'evening', committed_by => 'etl') WHERE rows_added > 0;
 SELECT max(amount), max(customer) FILTER (WHERE id = 42) AS customer_of_42,
   ARRAY(TABLE refunds ORDER BY id) AS refunds FROM sales;
 SELECT lake.history_graph('sales');

@@ -20,6 +20,8 @@ is($node->safe_psql('postgres', "SELECT count(*), (lake.tier_counts('orders')).h
 	'20001|t', 'old orders are only in the lake');
 is($node->safe_psql('postgres', 'SELECT max(amount) <= 200, sum(customer) FILTER (WHERE id = 42) FROM shop.sales'),
 	't|1', 'the job is undone, and the update after it is kept');
+is($node->safe_psql('postgres', 'SELECT ARRAY(TABLE shop.refunds ORDER BY id)'),
+	'{7,42}', '... also in the ordinary table');
 is($node->safe_psql('postgres', 'SELECT count(DISTINCT day) >= 364 FROM shop.sales'),
 	't', 'the merge adds the next load');
 
