@@ -29,9 +29,9 @@ HTML comments, which readers do not see, control the test:
                                     appear in FILE, another test's expected file
 
 Output is compared in order, apart from spacing, times, sizes and the values of
-snapshot ids.  With ACCEPT=1 in the environment, a page whose output differs is
-rewritten.  Begin with an empty block, or with "ERROR:" or "WARNING:" if you
-expect one.
+snapshot and transaction ids.  With ACCEPT=1 in the environment, a page whose
+output differs is rewritten.  Begin with an empty block, or with "ERROR:" or
+"WARNING:" if you expect one.
 """
 import collections
 import os
