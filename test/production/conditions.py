@@ -26,7 +26,7 @@ ADMINISTRATION = re.compile(
     r"(GRANT|REVOKE) [^;]* ON\s(FOREIGN (SERVER|DATA)|PARAMETER|[^;]*\blake\b)|GRANT pg_|LOAD|"
     r"[^;]*(TO PROGRAM :|pg_ls_dir|pg_backend_memory_contexts|claim_catalog|catalog_identity)|"
     r"SELECT lake\.allow_directory|"
-    r"[^;]*\b(FROM|UPDATE) lake\.(deletion_queue|table_directories)\b|[^;]*\blake_private\.|"
+    r"[^;]*\b(FROM|UPDATE) lake\.(deletion_queue|table_directories)\b|[^;]*\blake_(private\.|history\b)|"
     r"(RE)?SET lakefdw\.deletion_delay|ALTER DATABASE .* SET (session_pre|lakefdw\.(?!branch))")
 FILE_ACCESS = re.compile(r"(?<!FUNCTION )\b(?=(?:pg_read_file|pg_read_binary_file|put_file)\()")
 TOKEN = re.compile(r"""--.*|'[^']*'|"[^"]*"|(\$\w*\$)(?s:.*?)\1|(?i:stdin).*;\n(?s:.*?)\\\.|"""

@@ -541,7 +541,9 @@ suite_unity()
 
 suite_docs()
 {
-	cluster_create "session_preload_libraries = 'lakefdw'" "lakefdw.deletion_delay = 3d" || return
+	# The history of ordinary tables needs shared memory.  Workers would change what the pages show.
+	cluster_create "shared_preload_libraries = lakefdw" "lakefdw.maintenance_max_workers = 0" \
+		"lakefdw.deletion_delay = 3d" || return
 	# shellcheck disable=SC2086
 	test/support/python test/docs/run_examples.py ${TESTS:-}
 }
