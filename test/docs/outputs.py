@@ -8,7 +8,7 @@ MAX_WIDTH = 100
 MESSAGE = re.compile(r"(ERROR|WARNING|NOTICE|DETAIL|HINT):  ")
 SNAPSHOT_ID = re.compile(r"\b\d{12,19}\b")
 VARYING = (
-    (r"(?m)^ *\d+(?= \| [-\d]{10} [:\d]{8}\.\d+\+00 \|)", "<transaction>"),
+    (r"(?m)^ *\d+(?= \| [-\d]{10} [:\d]{8}[.\d]*\+00 +\|)", "<transaction>"),
     (r"(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d(\.\d+)?(\+00)?", "<time>"),
     (r"\b\d+ (bytes|kB)\b|(?<=Bytes Planned: )\d+", "<size>"),
     (r"-{3,}", "---"))

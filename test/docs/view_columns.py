@@ -5,8 +5,8 @@ from checks import check, psql
 
 # These functions report what they have done; see doc/sql-reference.md.
 EXEMPT = {"clone_schema", "merge_schema", "merge_table", "remove_orphan_files",
-          "resolve_commits", "revert_schema", "revert_snapshot", "rollback_schema",
-          "sync_namespace", "sync_table"}
+          "resolve_commits", "revert_schema", "revert_snapshot", "revert_transactions",
+          "rollback_schema", "sync_namespace", "sync_table"}
 
 # These views are for troubleshooting.  Comments describe their columns.
 EXEMPT |= {"deletion_queue", "table_directories"}
