@@ -12,11 +12,14 @@ SET lakefdw.default_server = undo_whole;
 CREATE TABLE a (id int PRIMARY KEY, n int);
 CREATE TABLE b (id int PRIMARY KEY, n int);
 CREATE TABLE bookings (id int PRIMARY KEY, during int4range, EXCLUDE USING gist (during WITH &&));
+CREATE TABLE secrets (id int PRIMARY KEY, secret text);
 CREATE TABLE facts (n int) USING iceberg;
 INSERT INTO a VALUES (1, 1), (2, 1);
 INSERT INTO b VALUES (1, 1);
+INSERT INTO secrets VALUES (1, 'x');
 INSERT INTO bookings SELECT g, int4range(g * 10, g * 10 + 10) FROM generate_series(1, 6) g;
 SELECT count(*) FROM lake.mirror_schema('whole', 'undo_whole');
+ALTER TABLE secrets_lake DROP COLUMN secret;
 SELECT count(*) FROM lake.keep_schema_history('whole', '5 days');
 CALL lake.refresh_mirrors();
 CREATE FUNCTION last_id() RETURNS bigint RETURN (SELECT id FROM lake.transactions('whole') ORDER BY committed_at DESC LIMIT 1);
@@ -60,13 +63,13 @@ ROLLBACK;
 -- The history of one table has lost the transaction, before and after its entries have moved.
 BEGIN;
 UPDATE a SET n = 7;
-ALTER TABLE b ALTER n TYPE int USING n + 1;
-INSERT INTO b VALUES (2, 2);
+TRUNCATE secrets;
 COMMIT;
-SELECT last_id() AS converted \gset
-SELECT undo(:converted);
+SELECT last_id() AS truncated \gset
+SELECT undo(:truncated);
 CALL lake.refresh_mirrors();
-SELECT undo(:converted);
+SELECT undo(:truncated);
+SELECT lake.keep_history('secrets', '0');
 
 -- Only the lake table remembers the transaction.
 BEGIN;

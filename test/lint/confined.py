@@ -23,7 +23,7 @@ RULES = [
          # The planner's two only look at what it has loaded for the query.  The mirror's two are a
          # write, and DDL for which the server has loaded the key.
          ["relation/trusted_constraint.c", "planner/hooks/member_placeholders.c",
-          "planner/hooks/indexed_members.c", "mirror/tiering/hot_table.c",
+          "planner/hooks/indexed_members.c", "mirror/cold/row_router.c",
           "mirror/transparent/verify_rows.c"],
          "loading a partition key runs its owner's code; use trusted_partition_qual()",
          "key = RelationGetPartitionKey(rel);"),

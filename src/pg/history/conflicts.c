@@ -323,7 +323,8 @@ lakefdw_conflicts(PG_FUNCTION_ARGS)
 	Oid			source = replica_source_with_history(get_fn_expr_argtype(fcinfo->flinfo, 0));
 
 	/* An ordinary table has neither cherry-picks nor merges. */
-	if (OidIsValid(source) && PG_ARGISNULL(ARG_INTO) && strcmp(get_operation(fcinfo), "revert") == 0)
+	if (OidIsValid(source) && PG_ARGISNULL(ARG_INTO) &&
+		strcmp(get_operation(fcinfo), "revert") == 0)
 		local_undo.list_conflicts(fcinfo, source);
 	else
 		list_lake_conflicts(fcinfo);

@@ -524,7 +524,8 @@ static void
 plan_ordinary_tables(SchemaUndo *undo, const List *changed)
 {
 	LocalRange	range = {NIL, undo->repaired, undo->selection, undo->is_rollback};
-	const LakeRelation *lake = changed == NIL ? NULL : ((UndoneTable *) linitial(changed))->relation;
+	const LakeRelation *lake = changed == NIL ?
+		NULL : ((UndoneTable *) linitial(changed))->relation;
 
 	foreach_oid(relid, undo->relids)
 	{

@@ -270,7 +270,8 @@ cold_rows_check_change(const Mirror *mirror, const List *updated)
 	{
 		Relation	rel = table_open(relid, NoLock);
 		const char *obstacle = kept_history_get(mirror->source) != NULL ?
-			_("The history of its source would miss the change.") : find_obstacle(mirror, rel, updated);
+			_("The history of its source would miss the change.") :
+			find_obstacle(mirror, rel, updated);
 
 		if (obstacle != NULL)
 			ereport(ERROR,

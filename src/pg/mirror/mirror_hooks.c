@@ -19,7 +19,7 @@
 #include "pg/mirror/catch_up.h"
 #include "pg/mirror/cold/cold_version.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -204,7 +204,8 @@ reject_log_change(const char *name)
 static bool
 alters_used_log(const TableChange *change, const Node *statement)
 {
-	bool		alters = IsA(statement, RenameStmt) && ((const RenameStmt *) statement)->subname != NULL;
+	bool		alters = IsA(statement, RenameStmt) &&
+		((const RenameStmt *) statement)->subname != NULL;
 
 	if (IsA(statement, AlterTableStmt))
 	{

@@ -39,7 +39,7 @@
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"

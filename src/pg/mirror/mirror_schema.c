@@ -34,7 +34,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/mirror/create_mirror.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
@@ -278,7 +278,8 @@ can_have_history(const Candidate *table)
 		history_period_is_zero(table->call->period) ? NULL : history_find_obstacle(mirror);
 
 	if (obstacle != NULL)
-		warn_skipped(table, obstacle, mirror == NULL ? _("Call lake.mirror_schema() first.") : NULL);
+		warn_skipped(table, obstacle,
+					 mirror == NULL ? _("Call lake.mirror_schema() first.") : NULL);
 	return obstacle == NULL;
 }
 

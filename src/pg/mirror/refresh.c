@@ -29,7 +29,7 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/evolve.h"
-#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/command_logger.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"

@@ -10,15 +10,16 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/partition.h"
+#include "catalog/pg_partitioned_table.h"
 #include "catalog/pg_inherits.h"
 #include "storage/bufmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
-#include "utils/partcache.h"
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 
 /* StaleRows.bounds is a series of these, each followed by its value from datumSerialize(). */
 typedef struct Comparison
@@ -146,14 +147,12 @@ stale_exact_bounds(const Mirror *mirror, Oid relid, bytea **bounds)
 
 	for (Oid table = relid; table != mirror->source;)
 	{
-		Relation	parent;
+		Form_pg_partitioned_table key;
 
 		table = get_partition_parent(table, true);
-		parent = table_open(table, AccessShareLock);
-		is_exact &= RelationGetPartitionKey(parent)->partnatts == 1 &&
-			RelationGetPartitionKey(parent)->strategy != PARTITION_STRATEGY_HASH &&
+		key = (Form_pg_partitioned_table) GETSTRUCT(system_cached_row(PARTRELID, table));
+		is_exact &= key->partnatts == 1 && key->partstrat != PARTITION_STRATEGY_HASH &&
 			mirror_partition_column(table) != NULL;
-		table_close(parent, NoLock);
 	}
 	*bounds = partition_bounds(mirror->source, relid);
 	return is_exact;

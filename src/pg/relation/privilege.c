@@ -102,6 +102,12 @@ bypasses_policies(Oid role, void *relid)
 	return privilege_is_owner(*(Oid *) relid, role) || has_bypassrls_privilege(role);
 }
 
+static bool
+is_superuser_role(Oid role, void *unused)
+{
+	return superuser_arg(role);
+}
+
 bool
 privilege_hides_rows(Oid relid, Oid role)
 {
@@ -109,7 +115,8 @@ privilege_hides_rows(Oid relid, Oid role)
 
 	/* A log has deleted rows of tables whose policies can cover their owner. */
 	if (OidIsValid(source) && source == relid && replica_table.is_log(relid))
-		return !superuser_arg(OidIsValid(role) ? role : GetUserId()) || !superuser_arg(GetOuterUserId());
+		return !superuser_arg(OidIsValid(role) ? role : GetUserId()) ||
+			!identity_callers_satisfy(is_superuser_role, NULL);
 
 	/*
 	 * The owner of a schema or type must not lift the policies by dropping

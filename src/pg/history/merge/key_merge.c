@@ -232,7 +232,8 @@ is_unchanged(const MergedRow *row)
 {
 	for (int i = 0; i < row->merge->change->columns.count; i++)
 	{
-		if (!row_versions_equal(row->versions, i, row->decision.cells[i], row->decision.current->cells[i]))
+		if (!row_versions_equal(row->versions, i, row->decision.cells[i],
+								row->decision.current->cells[i]))
 			return false;
 	}
 	return true;

@@ -29,7 +29,7 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/capture/shared_entries.h"
 #include "pg/mirror/cold/pending_check.h"
-#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/command_logger.h"
 #include "pg/mirror/log/row_logger.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
@@ -152,7 +152,8 @@ fill_capture(Capture *capture, const TriggerData *data)
 		capture->attnums = memcpy(MemoryContextAlloc(CacheMemoryContext, size), attnums, size);
 	}
 	history = kept_history_get(mirror->source);
-	if (history != NULL && !history_is_paused(history) && !is_being_detached(mirror, capture->relid))
+	if (history != NULL && !history_is_paused(history) &&
+		!is_being_detached(mirror, capture->relid))
 		capture->logger = row_logger_create(CacheMemoryContext, history, mirror->target,
 											RelationGetDescr(data->tg_relation));
 	capture->queue = mirror->queue;
@@ -447,7 +448,8 @@ static void
 log_change(const RowLogger *logger, const TriggerData *data)
 {
 	if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
-		row_logger_add(logger, ENTRY_INSERT, data->tg_trigslot, inserting_command(data->tg_trigtuple));
+		row_logger_add(logger, ENTRY_INSERT, data->tg_trigslot,
+					   inserting_command(data->tg_trigtuple));
 	else if (TRIGGER_FIRED_BY_DELETE(data->tg_event))
 		row_logger_add(logger, ENTRY_DELETE, data->tg_trigslot,
 					   HeapTupleHeaderGetCmax(data->tg_trigtuple->t_data));

@@ -29,7 +29,7 @@
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/former_mirror.h"
 #include "pg/mirror/ddl/lock_order.h"
-#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/command_logger.h"
 #include "pg/mirror/log/kept_history.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -210,7 +210,8 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 
 			/* A request that polls makes no writer wait behind it. */
 			foreach_oid(table, tables)
-				(void) lock_relation_within(table, ShareLock, LockTimeout > 0 ? LockTimeout : INT_MAX);
+				(void) lock_relation_within(table, ShareLock,
+											LockTimeout > 0 ? LockTimeout : INT_MAX);
 			(void) mirror_source_tables(relid, ShareLock);
 		}
 		foreach_oid(table, tables)

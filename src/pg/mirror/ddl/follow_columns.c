@@ -27,7 +27,7 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/ddl/follow_columns.h"
-#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/command_logger.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"

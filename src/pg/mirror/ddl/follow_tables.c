@@ -24,8 +24,8 @@
 #include "pg/ddl/type_users.h"
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/ddl/follow_tables.h"
-#include "pg/mirror/history_events.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/command_logger.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"
@@ -42,7 +42,9 @@
 
 /* ---- triggers and partitions ---- */
 
-/* Marks all rows as stale in each mirror that contains one of these tables, and cuts its history. */
+/*
+ * Marks all rows as stale in each mirror that contains one of these tables, and cuts its history.
+ */
 static void
 mark_all_rows(List *relids, HistoryObstacle obstacle)
 {

@@ -308,7 +308,8 @@ end_scan(TableScanDesc scan, LOCKMODE mode)
 
 /* Calls a function for each row of a log under the active snapshot, in a short-lived context. */
 static void
-visit_rows(Visit *visit, Oid log, void (*function) (Visit *visit, const Datum *values, bool is_chunk))
+visit_rows(Visit *visit, Oid log,
+		   void (*function) (Visit *visit, const Datum *values, bool is_chunk))
 {
 	TableScanDesc scan = begin_scan(GetActiveSnapshot(), AccessShareLock);
 	MemoryContext scratch = AllocSetContextCreate(visit->context, "history record",

@@ -32,7 +32,8 @@ typedef struct LogVisitor
  * Visits, in no particular order, what the transactions after a time have logged, as far as an MVCC
  * snapshot sees it.  That includes the chunks of the current one, which has no summaries yet.
  */
-extern void heap_log_visit(Oid log, Snapshot snapshot, TimestampTz after, const LogVisitor *visitor);
+extern void heap_log_visit(Oid log, Snapshot snapshot, TimestampTz after,
+						   const LogVisitor *visitor);
 
 /* Visits those of a series of entries of the current transaction that precede a command. */
 extern void heap_log_visit_own(LakeBytes entries, CommandId before, const LogVisitor *visitor);

@@ -252,7 +252,8 @@ history_progress_list(Oid log, Snapshot snapshot)
 HistoryProgress *
 history_progress_find(const List *rows, Oid source)
 {
-	HistoryProgress none = {source, {DT_NOBEGIN, OBSTACLE_START}, DT_NOBEGIN, DT_NOBEGIN, DT_NOBEGIN};
+	HistoryProgress none = {source, {DT_NOBEGIN, OBSTACLE_START}, DT_NOBEGIN, DT_NOBEGIN,
+							DT_NOBEGIN};
 
 	foreach_ptr(HistoryProgress, progress, rows)
 	{

@@ -25,7 +25,7 @@
 #include "pg/mirror/log/log_clock.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/pending/pending_table.h"
-#include "pg/util/changed_tables.h"
+#include "pg/transaction/changed_tables.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/lake_objects.h"

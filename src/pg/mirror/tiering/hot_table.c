@@ -21,12 +21,12 @@
 #include "utils/snapmgr.h"
 
 #include "pg/mirror/cold/repack.h"
+#include "pg/mirror/cold/row_router.h"
 #include "pg/mirror/tiering/hot_table.h"
 #include "pg/mirror/tiering/touched_blocks.h"
 #include "pg/mirror/tiering/tuple_life.h"
 #include "pg/mirror/tiering/write_statement.h"
 #include "pg/util/compat_heap.h"
-#include "pg/util/row_router.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 

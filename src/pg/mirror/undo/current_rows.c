@@ -35,7 +35,7 @@ typedef enum FetchKind
 
 typedef struct Fetch
 {
-	const TableHistory *history;
+	const SourceHistory *history;
 	CurrentRow *rows;
 	int			count;
 	FetchKind	kind;
@@ -65,14 +65,15 @@ current_rows_include_cold(Query *query, Oid relid)
 static bool
 is_wanted(const Fetch *fetch, const CurrentRow *row)
 {
-	return fetch->kind == FETCH_HOT || (fetch->kind == FETCH_COLD ? row->tuple == NULL : row->is_cold);
+	return fetch->kind == FETCH_HOT ||
+		(fetch->kind == FETCH_COLD ? row->tuple == NULL : row->is_cold);
 }
 
 /* Returns an array constant with one column of the wanted keys, or NULL if none is wanted. */
 static Node *
 key_array(const Fetch *fetch, int position, Oid type)
 {
-	Form_pg_attribute column = table_history_key_column(fetch->history, position);
+	Form_pg_attribute column = source_history_key_column(fetch->history, position);
 	Datum	   *values = palloc_array(Datum, fetch->count);
 	Const	   *array = makeNullConst(get_array_type(type), -1, get_typcollation(type));
 	int			count = 0;
@@ -100,8 +101,9 @@ key_array(const Fetch *fetch, int position, Oid type)
 static const char *
 first_column_sql(const Fetch *fetch, QueryScope *scope)
 {
-	Form_pg_attribute column = table_history_key_column(fetch->history, 0);
-	Node	   *value = internal_column("s", NameStr(column->attname), getBaseType(column->atttypid));
+	Form_pg_attribute column = source_history_key_column(fetch->history, 0);
+	Node	   *value = internal_column("s", NameStr(column->attname),
+										getBaseType(column->atttypid));
 	const OpExpr *equality = (OpExpr *) internal_comparison(value, BTEqualStrategyNumber, value,
 															InvalidOid);
 	Node	   *array = key_array(fetch, 0, exprType(linitial(equality->args)));
@@ -124,7 +126,7 @@ whole_key_sql(const Fetch *fetch, QueryScope *scope)
 
 	for (int i = 0; i < fetch->history->kept->key_count; i++)
 	{
-		Form_pg_attribute column = table_history_key_column(fetch->history, i);
+		Form_pg_attribute column = source_history_key_column(fetch->history, i);
 		Oid			type = getBaseType(column->atttypid);
 		const char *name = psprintf("k%d", i);
 
@@ -132,7 +134,8 @@ whole_key_sql(const Fetch *fetch, QueryScope *scope)
 						 internal_expression(scope, key_array(fetch, i, type)));
 		appendStringInfo(names, "%s%s", i > 0 ? ", " : "", name);
 		appendStringInfo(tests, "%s%s", i > 0 ? " AND " : "",
-						 internal_compare(scope, internal_column("s", NameStr(column->attname), type),
+						 internal_compare(scope,
+										  internal_column("s", NameStr(column->attname), type),
 										  BTEqualStrategyNumber, internal_column("q", name, type)));
 	}
 	return psprintf("EXISTS (SELECT FROM unnest(%s) q (%s) WHERE %s)", arrays->data, names->data,
@@ -144,7 +147,7 @@ static void
 receive_row(TupleTableSlot *slot, void *arg)
 {
 	Fetch	   *fetch = arg;
-	const TableHistory *history = fetch->history;
+	const SourceHistory *history = fetch->history;
 	int			columns = history->desc->natts;
 	LakeBytes	key;
 	CurrentRow *row;
@@ -153,7 +156,7 @@ receive_row(TupleTableSlot *slot, void *arg)
 	fetch->key.len = 0;
 	for (int i = 0; i < history->kept->key_count; i++)
 		cell_append(&fetch->key, slot->tts_values[history->kept->key[i] - 1], false,
-					table_history_key_column(history, i));
+					source_history_key_column(history, i));
 	key = buffer_bytes(&fetch->key);
 	row = bsearch(&key, fetch->rows, fetch->count, sizeof *row, log_compare_keys);
 	if (row == NULL || !is_wanted(fetch, row))
@@ -173,11 +176,12 @@ receive_row(TupleTableSlot *slot, void *arg)
 static bool
 run_query(Fetch *fetch, FetchKind kind)
 {
-	const TableHistory *history = fetch->history;
+	const SourceHistory *history = fetch->history;
 	bool		is_hot = kind == FETCH_HOT || kind == FETCH_RECALLED;
 	QueryScope	scope = {0};
 	List	   *types = NIL;
-	const char *columns = kind == FETCH_RECALL ? "" : table_history_columns_sql(history, "s", &types);
+	const char *columns = kind == FETCH_RECALL ?
+		"" : source_history_columns_sql(history, "s", &types);
 	const char *condition;
 	Query	   *query;
 
@@ -218,7 +222,7 @@ run_later_query(Fetch *fetch, FetchKind kind)
 }
 
 void
-current_rows_fetch(const TableHistory *history, CurrentRow *rows, int count, bool recalls)
+current_rows_fetch(const SourceHistory *history, CurrentRow *rows, int count, bool recalls)
 {
 	Fetch		fetch = {history, rows, count, .key = log_buffer()};
 

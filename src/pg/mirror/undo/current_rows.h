@@ -6,7 +6,7 @@
 
 #include "nodes/parsenodes.h"
 
-#include "pg/mirror/undo/table_history.h"
+#include "pg/mirror/undo/source_history.h"
 
 typedef struct CurrentRow
 {
@@ -22,7 +22,7 @@ typedef struct CurrentRow
  * current memory context.  With "recalls", cold rows are moved to the heap.  Their leaf and tid are
  * then those of a later snapshot.
  */
-extern void current_rows_fetch(const TableHistory *history, CurrentRow *rows, int count,
+extern void current_rows_fetch(const SourceHistory *history, CurrentRow *rows, int count,
 							   bool recalls);
 
 /* Lets an internal query read the cold rows of a table too, if that is transparent. */

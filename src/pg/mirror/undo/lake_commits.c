@@ -90,7 +90,8 @@ continues(CommitFinder *finder, const LakeCommit *commit)
 List *
 lake_commits_list(const LakeRelation *relation, HistoryPeriod period)
 {
-	const RevertPath *path = restore_read_path(relation, inspect_current_id(relation->table), period);
+	const RevertPath *path = restore_read_path(relation, inspect_current_id(relation->table),
+											   period);
 	const PathCommit *end = path->commits + path->count;
 	CommitFinder finder = whole_commits_finder(relation);
 	int64		claimed_ms = catalog_identity_takeover_ms();

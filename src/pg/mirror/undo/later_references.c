@@ -178,8 +178,10 @@ add_operand(StringInfo columns, const char *alias, int position, Oid relid, Attr
 	const char *name = psprintf("k%d", position);
 	Oid			type = getBaseType(get_atttype(relid, attnum));
 
-	appendStringInfo(columns, ", %s AS %s", quote_identifier(get_attname(relid, attnum, false)), name);
-	return coerce_type(NULL, internal_column(alias, name, type), type, wanted, -1, COERCION_IMPLICIT,
+	appendStringInfo(columns, ", %s AS %s", quote_identifier(get_attname(relid, attnum, false)),
+					 name);
+	return coerce_type(NULL, internal_column(alias, name, type), type, wanted, -1,
+					   COERCION_IMPLICIT,
 					   COERCE_IMPLICIT_CAST, -1);
 }
 
@@ -281,7 +283,8 @@ read_foreign_key(Search *search, Oid constraint)
 	search->planned_columns = NIL;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(search->referrer))
 	{
-		for (int i = 0; i < search->key_count && list_member_oid(search->rows->sources, mirror->source);
+		for (int i = 0;
+			 i < search->key_count && list_member_oid(search->rows->sources, mirror->source);
 			 i++)
 			search->planned_columns =
 				lappend_int(search->planned_columns,

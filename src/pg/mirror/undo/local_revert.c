@@ -2,8 +2,9 @@
  * Undoing the selected transactions in the rows of ordinary tables.
  *
  * Each row that they have changed is locked, and walked back through its history.  Each run of
- * selected transactions is a step of the merge that lake tables use too (history/merge/row_merge.c).
- * The merge starts from the latest version of the row, so a change that commits meanwhile is kept.
+ * selected transactions is a step of the merge that lake tables use too
+ * (history/merge/row_merge.c).  The merge starts from the latest version of the row, so a change
+ * that commits meanwhile is kept.
  *
  * Nothing is written until all tables are planned and all conflicts are known.  Then come the
  * deletions, the updates and the insertions, in that order, so that a unique value is free when it
@@ -93,7 +94,7 @@ list_conflict(const Revert *revert, LocalTable *table, const LakeBytes *const ve
 		return;
 	for (int i = 0; i < 3; i++)
 	{
-		NullableDatum row = table_history_value(table->history, versions[i]);
+		NullableDatum row = source_history_value(table->history, versions[i]);
 
 		values[i] = row.value;
 		nulls[i] = row.isnull;
@@ -130,14 +131,14 @@ is_written(const RowMerge *row, bool is_same)
 
 /* Returns a copy of a row as a version, or NULL for NULL.  Its empty cells are missing. */
 static const RowVersion *
-make_version(const TableHistory *history, const LakeBytes *cells)
+make_version(const SourceHistory *history, const LakeBytes *cells)
 {
 	RowVersion *version = cells == NULL ? NULL : palloc0(sizeof *version);
 	Bitmapset  *missing = NULL;
 
 	if (version == NULL)
 		return NULL;
-	version->cells = table_history_copy(history, cells);
+	version->cells = source_history_copy(history, cells);
 	for (int i = 0; i < history->desc->natts; i++)
 		missing = cells[i].len == 0 ? bms_add_member(missing, i) : missing;
 	version->missing = missing;
@@ -172,7 +173,7 @@ static void
 begin_key(RowWalker *walker, const CurrentRow *row, const LakeBytes *cells)
 {
 	TablePlan  *plan = (TablePlan *) walker;
-	const TableHistory *history = plan->table->history;
+	const SourceHistory *history = plan->table->history;
 	const LakeBytes *latest = cells;
 
 	plan->place = (StoredRow) {row->leaf, row->tid};
@@ -180,7 +181,7 @@ begin_key(RowWalker *walker, const CurrentRow *row, const LakeBytes *cells)
 	if (cells != NULL && !plan->revert->undo->is_listing)
 		latest = lock_latest(plan, row, cells);
 	row_merge_begin(&plan->merge, make_version(history, latest));
-	if (latest != cells && (latest == NULL || !table_history_equal(history, latest, cells)))
+	if (latest != cells && (latest == NULL || !source_history_equal(history, latest, cells)))
 		row_merge_touch(&plan->merge);
 }
 
@@ -251,7 +252,8 @@ changed_cells(const TablePlan *plan)
 			continue;
 		cell_append_column(&changed, i + 1, row->cells[i]);
 		if (OidIsValid(plan->place.leaf) && bms_is_member(i + 1, plan->referring))
-			planned_rows_add(plan->revert->planned, plan->table->history->relid, plan->place, i + 1);
+			planned_rows_add(plan->revert->planned, plan->table->history->relid, plan->place,
+							 i + 1);
 	}
 	return buffer_bytes(&changed);
 }
@@ -280,7 +282,8 @@ end_key(RowWalker *walker, const LakeBytes *cells)
 		planned_rows_add(plan->revert->planned, outcome->relid, plan->place, 0);
 	if (!plan->revert->undo->is_listing)
 		add_change(plan->revert->changes,
-				   row->origin == NULL ? PHASE_DELETE : row->current == NULL ? PHASE_INSERT : PHASE_UPDATE,
+				   row->origin == NULL ? PHASE_DELETE :
+				   row->current == NULL ? PHASE_INSERT : PHASE_UPDATE,
 				   plan->index, plan->place, changed);
 }
 
@@ -288,7 +291,7 @@ static void
 plan_table(Revert *revert, LocalTable *table, int index)
 {
 	static const RowMergeOps ops = {cells_equal, note_conflict, is_written};
-	TableHistory *history = table->history;
+	SourceHistory *history = table->history;
 	TablePlan	plan = {
 		{!revert->undo->is_listing, begin_key, take_step, end_key},
 		{&ops, revert->action, true, history->desc->natts, history->desc->natts},
@@ -297,12 +300,13 @@ plan_table(Revert *revert, LocalTable *table, int index)
 	Bitmapset  *ignored = bms_copy(history->absent);
 
 	for (int i = 0; i < history->desc->natts; i++)
-		ignored = TupleDescAttr(history->desc, i)->attgenerated ? bms_add_member(ignored, i) : ignored;
+		ignored = TupleDescAttr(history->desc, i)->attgenerated ?
+			bms_add_member(ignored, i) : ignored;
 	plan.merge.ignored = ignored;
 	plan.merge.cells = palloc0_array(LakeBytes, history->desc->natts + 1);
 
 	/* The snapshot is newer than that of the selection. */
-	table_history_begin(history, table->filter.after);
+	source_history_begin(history, table->filter.after);
 	row_walk(history, table->filter, row_keys_collect(history, &table->filter, is_selected, &plan),
 			 &plan.walker);
 }

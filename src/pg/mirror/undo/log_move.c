@@ -20,7 +20,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/executor/modify/inserter.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/undo/log_move.h"
 #include "pg/mirror/undo/log_table.h"
@@ -161,7 +161,8 @@ expire(Move *move)
 		member->progress->expired_until = member->start.time;
 	}
 	(void) internal_run(internal_delete(&scope, move->log,
-										psprintf("source NOT IN (%s)%s", kept->data, expired->data)),
+										psprintf("source NOT IN (%s)%s", kept->data,
+												 expired->data)),
 						NULL, NULL);
 }
 

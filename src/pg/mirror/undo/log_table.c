@@ -127,7 +127,8 @@ add_list(StringInfo sql, QueryScope *scope, const char *column, Oid type, Datum 
 	ArrayType  *array = construct_array(values, count, type, is_number ? sizeof(int64) : -1,
 										is_number, is_number ? TYPALIGN_DOUBLE : TYPALIGN_INT);
 
-	add_condition(sql, scope, psprintf("%s = ANY", column), is_number ? INT8ARRAYOID : BYTEAARRAYOID,
+	add_condition(sql, scope, psprintf("%s = ANY", column),
+				  is_number ? INT8ARRAYOID : BYTEAARRAYOID,
 				  PointerGetDatum(array));
 }
 
@@ -238,7 +239,8 @@ visit_lake_entries(EntryScan *scan)
 		keys[i] = bytea_of(filter->keys[i]);
 	if (filter->key_count > 0)
 		add_list(sql, &scope, "key", BYTEAOID, keys, filter->key_count);
-	run_query(&scope, scan->history->log, sql, list_make2_oid(INT8OID, INT8OID), receive_entry, scan);
+	run_query(&scope, scan->history->log, sql, list_make2_oid(INT8OID, INT8OID), receive_entry,
+			  scan);
 }
 
 void
@@ -269,7 +271,8 @@ filter_summary(const LogSummary *summary, void *arg)
 
 	if (source == NULL || summary->time <= source->after || summary->time > filter->until)
 		return;
-	if (filter->role != NULL && value_compare_bytes(summary->role, text_as_bytes(filter->role)) != 0)
+	if (filter->role != NULL &&
+		value_compare_bytes(summary->role, text_as_bytes(filter->role)) != 0)
 		return;
 	if (filter->xid_count == 0 ||
 		bsearch(&summary->xid, filter->xids, filter->xid_count, sizeof(int64), log_compare_xids))

@@ -49,7 +49,7 @@ enum
 typedef struct PastRows
 {
 	RowWalker	walker;
-	TableHistory *history;
+	SourceHistory *history;
 	Tuplestorestate *result;
 } PastRows;
 
@@ -88,17 +88,18 @@ unwrap_calls(Node *node, void *arg)
 
 /* Returns a condition that the rows with the aliases s and q have the same key. */
 static char *
-same_key_sql(QueryScope *scope, const TableHistory *history)
+same_key_sql(QueryScope *scope, const SourceHistory *history)
 {
 	StringInfo	sql = makeStringInfo();
 
 	for (int i = 0; i < history->kept->key_count; i++)
 	{
-		Form_pg_attribute column = table_history_key_column(history, i);
+		Form_pg_attribute column = source_history_key_column(history, i);
 		Oid			type = getBaseType(column->atttypid);
 
 		appendStringInfo(sql, "%s%s", i > 0 ? " AND " : "",
-						 internal_compare(scope, internal_column("s", NameStr(column->attname), type),
+						 internal_compare(scope,
+										  internal_column("s", NameStr(column->attname), type),
 										  BTEqualStrategyNumber,
 										  internal_column("q", NameStr(column->attname), type)));
 	}
@@ -110,19 +111,20 @@ same_key_sql(QueryScope *scope, const TableHistory *history)
  * before any function of the user's query gets a row.
  */
 static Query *
-make_subquery(const TableHistory *history, Oid row_type, Node *time)
+make_subquery(const SourceHistory *history, Oid row_type, Node *time)
 {
 	Const	   *never = makeConst(TIMESTAMPTZOID, -1, InvalidOid, sizeof(TimestampTz),
 								  TimestampTzGetDatum(DT_NOEND), false, true);
 	QueryScope	scope = {0};
 	List	   *types;
-	const char *columns = table_history_columns_sql(history, "s", &types);
+	const char *columns = source_history_columns_sql(history, "s", &types);
 	const char *sql = psprintf("SELECT %s FROM %s s WHERE NOT EXISTS (SELECT FROM %s q)"
 							   " AND NOT EXISTS (SELECT FROM %s q WHERE %s)"
 							   " UNION ALL SELECT %s FROM %s s",
 							   columns, internal_table(&scope, history->relid),
 							   call_sql(&scope, row_type, (Node *) never, true),
-							   call_sql(&scope, row_type, time, true), same_key_sql(&scope, history),
+							   call_sql(&scope, row_type, time, true),
+							   same_key_sql(&scope, history),
 							   columns, call_sql(&scope, row_type, time, false));
 	Query	   *query = internal_select(&scope, sql, types);
 
@@ -145,7 +147,7 @@ past_table_convert(RangeTblEntry *rte, const FuncExpr *call)
 	List	   *arguments = expand_function_arguments(call->args, false, call->funcresulttype,
 													  system_cached_row(PROCOID, call->funcid));
 	Oid			relid = get_typ_typrelid(call->funcresulttype);
-	const TableHistory *history = table_history_open(relid);
+	const SourceHistory *history = source_history_open(relid);
 	Node	   *time = lthird(arguments);
 
 	time_travel_check_syntax(rte, "lake.at");
@@ -204,7 +206,8 @@ find_value(const RelOptInfo *rel, AttrNumber attnum)
 		{
 			Node	   *column = list_nth(test->args, side);
 			Node	   *value = list_nth(test->args, 1 - side);
-			const Var  *var = (Var *) (IsA(column, RelabelType) ? (Node *) ((RelabelType *) column)->arg :
+			const Var  *var = (Var *) (IsA(column, RelabelType) ?
+									   (Node *) ((RelabelType *) column)->arg :
 									   column);
 
 			if (IsA(var, Var) && var->varattno == attnum && is_pseudo_constant_clause(value) &&
@@ -222,8 +225,10 @@ past_table_pass_key(const RelOptInfo *rel, RangeTblEntry *rte)
 	const KeptHistory *history;
 	List	   *values = NIL;
 
-	if (rel->baserestrictinfo == NIL || !IsA(call, FuncExpr) || call->funcid < FirstNormalObjectId ||
-		list_length(call->args) != ARG_KEY || strcmp(get_func_name(call->funcid), FUNCTION_NAME) != 0 ||
+	if (rel->baserestrictinfo == NIL || !IsA(call, FuncExpr) ||
+		call->funcid < FirstNormalObjectId ||
+		list_length(call->args) != ARG_KEY ||
+		strcmp(get_func_name(call->funcid), FUNCTION_NAME) != 0 ||
 		get_func_namespace(call->funcid) != get_namespace_oid(PRIVATE_SCHEMA, true))
 		return;
 	history = kept_history_get(get_typ_typrelid(call->funcresulttype));
@@ -258,14 +263,14 @@ return_row(RowWalker *walker, const LakeBytes *cells)
 	PastRows   *self = (PastRows *) walker;
 
 	if (cells != NULL)
-		tuplestore_puttupleslot(self->result, table_history_row(self->history, cells));
+		tuplestore_puttupleslot(self->result, source_history_row(self->history, cells));
 }
 
 /* Returns a row for each changed key, whose other columns are null. */
 static void
 return_keys(PastRows *self, const EntryFilter *filter)
 {
-	const TableHistory *history = self->history;
+	const SourceHistory *history = self->history;
 	RowKeys    *keys = row_keys_collect(history, filter, NULL, NULL);
 	LakeBytes  *cells = palloc0_array(LakeBytes, history->desc->natts);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "changed key",
@@ -295,14 +300,14 @@ lakefdw_past_rows(PG_FUNCTION_ARGS)
 	EntryFilter filter = {PG_GETARG_TIMESTAMPTZ(ARG_TIME), DT_NOEND};
 	LakeBytes	key = key_argument(fcinfo);
 
-	table_history_check_privilege(relid);
+	source_history_check_privilege(relid);
 	time_travel_check_count(!PG_ARGISNULL(ARG_TIME));
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	if (filter.after == DT_NOEND)
 		return (Datum) 0;
 	self.result = ((ReturnSetInfo *) fcinfo->resultinfo)->setResult;
-	self.history = table_history_open(relid);
-	table_history_begin(self.history, Max(filter.after, MIN_TIMESTAMP));
+	self.history = source_history_open(relid);
+	source_history_begin(self.history, Max(filter.after, MIN_TIMESTAMP));
 	filter.keys = &key;
 	filter.key_count = key.len > 0;
 	if (!PG_ARGISNULL(ARG_ONLY_KEYS) && PG_GETARG_BOOL(ARG_ONLY_KEYS))

@@ -1,8 +1,8 @@
 /*
  * Reading the rows that TRUNCATE or the removal of a partition has left to a version of the mirror.
  *
- * ../history_events.c logs such a command.  Its rows are those of the version that lie within the
- * table's bounds and were not stale, except for the keys that have an ENTRY_OUTDATED.
+ * ../log/command_logger.c logs such a command.  Its rows are those of the version that lie within
+ * the table's bounds and were not stale, except for the keys that have an ENTRY_OUTDATED.
  */
 #include "postgres.h"
 
@@ -16,7 +16,7 @@
 
 #include "base/key_set.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/history_events.h"
+#include "pg/mirror/log/command_logger.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/undo/removed_rows.h"
@@ -27,7 +27,7 @@
 /* The reading of one ENTRY_VERSION */
 typedef struct VersionScan
 {
-	const TableHistory *history;
+	const SourceHistory *history;
 	const LogEntry *event;
 	RemovedVersion version;
 	int			column_count;	/* that are read */
@@ -105,7 +105,8 @@ rows_sql(const VersionScan *scan, QueryScope *scope)
 		boundary = mirror_latest_boundary(mirror);
 		old = boundary_sql(&boundary, "<", version->boundary);
 	}
-	return bounds == NULL ? NULL : psprintf("(%s) AND ((%s) IS NOT TRUE OR %s)", bounds, stale, old);
+	return bounds == NULL ?
+		NULL : psprintf("(%s) AND ((%s) IS NOT TRUE OR %s)", bounds, stale, old);
 }
 
 /* RowCallback: makes an entry of a row, and visits it if it is wanted.  arg is the VersionScan. */
@@ -122,7 +123,7 @@ receive_row(TupleTableSlot *row, void *arg)
 	slot_getallattrs(row);
 	for (int i = 0; i < kept->key_count; i++)
 		cell_append(&key, row->tts_values[kept->key[i] - 1], row->tts_isnull[kept->key[i] - 1],
-					table_history_key_column(scan->history, i));
+					source_history_key_column(scan->history, i));
 	entry.key = buffer_bytes(&key);
 	if (entry_filter_accepts(scan->filter, &entry))
 	{
@@ -146,7 +147,7 @@ receive_row(TupleTableSlot *row, void *arg)
 static const char *
 columns_sql(const VersionScan *scan, bool only_key, List **types)
 {
-	const TableHistory *history = scan->history;
+	const SourceHistory *history = scan->history;
 	StringInfo	sql = makeStringInfo();
 	Bitmapset  *key = NULL;
 
@@ -194,7 +195,8 @@ visit_version(VersionScan *scan, bool only_key)
 }
 
 void
-table_history_visit(const TableHistory *history, const EntryFilter *filter, const LogVisitor *visitor)
+source_history_visit(const SourceHistory *history, const EntryFilter *filter,
+					 const LogVisitor *visitor)
 {
 	log_visit_entries(history->kept, filter, visitor);
 	foreach_ptr(const LogEntry, event, history->versions)
@@ -203,7 +205,7 @@ table_history_visit(const TableHistory *history, const EntryFilter *filter, cons
 
 		if (event->time > filter->after && event->time <= filter->until &&
 			!visit_version(&scan, false))
-			table_history_throw_start(history, (HistoryStart) {event->time, OBSTACLE_REMOVAL});
+			source_history_throw_start(history, (HistoryStart) {event->time, OBSTACLE_REMOVAL});
 	}
 }
 
@@ -226,9 +228,10 @@ count_row(const LogEntry *entry, void *arg)
 }
 
 int64
-removed_rows_count(const TableHistory *history, const LogEntry *event)
+removed_rows_count(const SourceHistory *history, const LogEntry *event)
 {
-	RowCount	rows = {event, key_set_create(lake_current_arena()), .free_bytes = work_mem * 1024L};
+	RowCount	rows = {event, key_set_create(lake_current_arena()),
+						.free_bytes = work_mem * 1024L};
 	EntryFilter filter = {event->time - 1, event->time};
 	LogVisitor	visitor = {.entry = count_row, .arg = &rows};
 	VersionScan scan = {history, event, .filter = &filter, .visitor = &visitor};

@@ -22,10 +22,10 @@
 #include "utils/snapmgr.h"
 
 #include "pg/definition/sequences.h"
+#include "pg/mirror/cold/row_router.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/undo/revert_target.h"
 #include "pg/util/compat_heap.h"
-#include "pg/util/row_router.h"
 
 typedef struct RevertLeaf
 {
@@ -52,7 +52,7 @@ typedef struct RevertColumn
 
 struct RevertTarget
 {
-	TableHistory *history;
+	SourceHistory *history;
 	EState	   *estate;
 	RowRouter	router;
 	RevertColumn *columns;
@@ -62,7 +62,7 @@ struct RevertTarget
 /* ---- leaves ---- */
 
 RevertTarget *
-revert_target_open(TableHistory *history, EState *estate)
+revert_target_open(SourceHistory *history, EState *estate)
 {
 	RevertTarget *target = MemoryContextAllocZero(estate->es_query_cxt, sizeof *target);
 
@@ -106,7 +106,8 @@ restrict_triggers(Oid relid, TriggerDesc *triggers)
 	triggers->trig_insert_before_row = false;
 	triggers->trig_update_before_row = false;
 	triggers->trig_delete_before_row = false;
-	for (Trigger *trigger = triggers->triggers; trigger < triggers->triggers + triggers->numtriggers;
+	for (Trigger *trigger = triggers->triggers;
+		 trigger < triggers->triggers + triggers->numtriggers;
 		 trigger++)
 	{
 		int			kind = RI_FKey_trigger_type(trigger->tgfoid);
@@ -133,7 +134,8 @@ find_unique_indexes(RevertLeaf *leaf)
 		if ((!index->ii_Unique && index->ii_ExclusionOps == NULL) || !rel->rd_index->indimmediate ||
 			!index->ii_ReadyForInserts)
 			continue;
-		pull_varattnos((Node *) list_make2(index->ii_Expressions, index->ii_Predicate), 1, &columns);
+		pull_varattnos((Node *) list_make2(index->ii_Expressions, index->ii_Predicate), 1,
+					   &columns);
 		for (int j = 0; j < index->ii_NumIndexKeyAttrs; j++)
 			columns = bms_add_member(columns, index->ii_IndexAttrNumbers[j] -
 									 FirstLowInvalidHeapAttributeNumber);
@@ -196,7 +198,8 @@ revert_target_lock(RevertTarget *target, StoredRow *place)
 	TM_FailureData failure;
 	TM_Result	result = table_tuple_lock(leaf->info->ri_RelationDesc, &place->tid,
 										  target->estate->es_snapshot, leaf->old,
-										  GetCurrentCommandId(true), LockTupleNoKeyExclusive, LockWaitBlock,
+										  GetCurrentCommandId(true), LockTupleNoKeyExclusive,
+										  LockWaitBlock,
 										  IsolationUsesXactSnapshot() ?
 										  0 : TUPLE_LOCK_FLAG_FIND_LAST_VERSION, &failure);
 
@@ -239,7 +242,7 @@ cells_of(const RevertTarget *target, const RevertLeaf *leaf, const TupleTableSlo
 		nulls[i] = attnum == 0 || row->tts_isnull[attnum - 1];
 		values[i] = nulls[i] ? 0 : row->tts_values[attnum - 1];
 	}
-	table_history_cells(target->history, values, nulls, cells);
+	source_history_cells(target->history, values, nulls, cells);
 	return cells;
 }
 
@@ -308,7 +311,7 @@ note_integer(RevertColumn *column, Oid type, Datum value)
 void
 revert_target_insert(RevertTarget *target, const LakeBytes *cells)
 {
-	const TableHistory *history = target->history;
+	const SourceHistory *history = target->history;
 	TupleTableSlot *row = ExecClearTuple(history->slot);
 	RevertLeaf *leaf;
 
@@ -369,8 +372,8 @@ changes_columns(const RevertLeaf *leaf, const Bitmapset *columns)
 }
 
 /*
- * Might the row in leaf->new collide with one other than that in leaf->old?  Only the first collision
- * is reported, and an exclusion constraint can have several.
+ * Might the row in leaf->new collide with one other than that in leaf->old?  Only the first
+ * collision is reported, and an exclusion constraint can have several.
  */
 static bool
 collides(RevertTarget *target, RevertLeaf *leaf)
@@ -436,13 +439,13 @@ revert_target_update(RevertTarget *target, StoredRow place, LakeBytes *cells)
 }
 
 /*
- * This matters after TRUNCATE with RESTART IDENTITY.  A value in the last half of a sequence's range
- * was chosen by hand, and must not use that up.
+ * This matters after TRUNCATE with RESTART IDENTITY.  A value in the last half of a sequence's
+ * range was chosen by hand, and must not use that up.
  */
 void
 revert_target_cover_ids(const RevertTarget *target)
 {
-	const TableHistory *history = target->history;
+	const SourceHistory *history = target->history;
 
 	for (int i = 0; i < history->desc->natts; i++)
 	{

@@ -7,7 +7,7 @@
 #ifndef LAKE_REVERT_TARGET_H
 #define LAKE_REVERT_TARGET_H
 
-#include "pg/mirror/undo/table_history.h"
+#include "pg/mirror/undo/source_history.h"
 
 typedef struct RevertTarget RevertTarget;
 
@@ -18,8 +18,10 @@ typedef struct StoredRow
 	ItemPointerData tid;
 } StoredRow;
 
-/* Returns a target in an executor's memory.  That must have a snapshot if rows are to be changed. */
-extern RevertTarget *revert_target_open(TableHistory *history, EState *estate);
+/*
+ * Returns a target in an executor's memory.  That must have a snapshot if rows are to be changed.
+ */
+extern RevertTarget *revert_target_open(SourceHistory *history, EState *estate);
 
 /* Closes it, after the executor's result relations. */
 extern void revert_target_close(RevertTarget *target);

@@ -74,7 +74,8 @@ typedef struct RevertCall
 static NamedTransaction *
 find_transaction(const RevertCall *call, int64 id)
 {
-	return bsearch(&id, call->transactions, call->count, sizeof(NamedTransaction), log_compare_xids);
+	return bsearch(&id, call->transactions, call->count, sizeof(NamedTransaction),
+				   log_compare_xids);
 }
 
 /* ---- lake tables ---- */
@@ -93,7 +94,9 @@ match_commit(const RevertCall *call, Oid relid, const LakeCommit *commit)
 	return named != NULL && !named->is_local ? named : NULL;
 }
 
-/* Counts a commit for its transaction.  Raises 55000 if another commit has the same id by chance. */
+/*
+ * Counts a commit for its transaction.  Raises 55000 if another commit has the same id by chance.
+ */
 static void
 count_commit(NamedTransaction *named, const LakeCommit *commit)
 {
@@ -142,7 +145,8 @@ add_part(RevertCall *call, const LakeRelation *relation, HistoryPeriod period)
 		if (named == NULL)
 			continue;
 		count_commit(named, commit);
-		lake_array_append(&part.ranges, (CommitRange) {commit->first->info.id, commit->last->info.id});
+		lake_array_append(&part.ranges,
+						  (CommitRange) {commit->first->info.id, commit->last->info.id});
 		part.transactions = lappend(part.transactions, named);
 	}
 	if (part.transactions != NIL)
@@ -234,8 +238,8 @@ select_part(const LakePart *part)
 
 	foreach_ptr(NamedTransaction, named, part->transactions)
 	{
-		int			index = revert_path_find(request.path,
-											 part->ranges.items[foreach_current_index(named)].last_id);
+		CommitRange range = part->ranges.items[foreach_current_index(named)];
+		int			index = revert_path_find(request.path, range.last_id);
 
 		for (int i = 0; i < request.selected.runs.count; i++)
 		{
@@ -271,7 +275,8 @@ check_transaction(const RevertCall *call, const NamedTransaction *named)
 		throw_reverted(named->id);
 	if (call->is_forced)
 		return;
-	if (named->lake_tables < named->recorded_tables || (named->has_ordinary_tables && !named->is_local))
+	if (named->lake_tables < named->recorded_tables ||
+		(named->has_ordinary_tables && !named->is_local))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot undo only a part of transaction %lld", (long long) named->id),
@@ -333,7 +338,8 @@ revert_ids(FunctionCallInfo fcinfo, int64 *ids, int count, ConflictAction action
 	foreach_ptr(const TableOutcome, outcome, local_revert_apply(call.local, action))
 		outcome_add(fcinfo, outcome);
 	foreach_ptr(const RevertRequest, request, requests)
-		sequences_cover_rows(request->relation->relid, outcome_unchanged(request->relation).current_id);
+		sequences_cover_rows(request->relation->relid,
+							 outcome_unchanged(request->relation).current_id);
 }
 
 /* lake.revert_transactions(): undoes transactions in all tables, and keeps all later ones. */
@@ -347,7 +353,8 @@ lakefdw_revert_transactions(PG_FUNCTION_ARGS)
 	change_check_command("lake.revert_transactions()");
 	maintenance_check_execute("revert_snapshot");
 	arguments_require(fcinfo, 1);
-	deconstruct_array(PG_GETARG_ARRAYTYPE_P(0), INT8OID, sizeof(int64), true, TYPALIGN_DOUBLE, &values,
+	deconstruct_array(PG_GETARG_ARRAYTYPE_P(0), INT8OID, sizeof(int64), true, TYPALIGN_DOUBLE,
+					  &values,
 					  NULL, &count);
 	ids = palloc_array(int64, count);
 	for (int i = 0; i < count; i++)
@@ -364,7 +371,7 @@ lakefdw_revert_transactions(PG_FUNCTION_ARGS)
 
 /* Returns the time of the transaction that an argument names.  Raises 42809 for a ref. */
 static TimestampTz
-time_of(const TableHistory *history, const LakeSelector *selector)
+time_of(const SourceHistory *history, const LakeSelector *selector)
 {
 	if (selector->kind != LAKE_SELECT_SNAPSHOT)
 		replica_reject_source(history->relid);
@@ -379,7 +386,7 @@ static int64
 select_by_arguments(FunctionCallInfo fcinfo, Oid source, const char *first_name,
 					CommitSelection *selection)
 {
-	const TableHistory *history = table_history_open(source);
+	const SourceHistory *history = source_history_open(source);
 	LakeSelector first;
 	LakeSelector last;
 	bool		has_last = version_from_arguments(fcinfo, "through", &last);
@@ -414,13 +421,13 @@ add_id(const LogSummary *summary, void *arg)
 static int64 *
 ids_of_range(Oid source, const CommitSelection *selection, int *count)
 {
-	TableHistory *history = table_history_open(source);
+	SourceHistory *history = source_history_open(source);
 	SummaryFilter filter = {selection->since, selection->until};
 	LakeBuffer	ids = log_buffer();
 
 	if (selection->role != NULL)
 		filter.role = name_from_lake(selection->role);
-	table_history_begin(history, selection->since);
+	source_history_begin(history, selection->since);
 	log_visit_summaries(list_make1(unconstify(KeptHistory *, history->kept)), &filter,
 						&(LogVisitor) {.summary = add_id, .arg = &ids});
 	*count = ids.len / sizeof(int64);
@@ -442,7 +449,8 @@ revert_transactions_of_table(FunctionCallInfo fcinfo, Oid source)
 	if (!PG_ARGISNULL(ARG_CASCADE) && PG_GETARG_BOOL(ARG_CASCADE))
 	{
 		int			count = 1;
-		int64	   *ids = range.xid != 0 ? &range.xid : ids_of_range(source, &range.selection, &count);
+		int64	   *ids = range.xid != 0 ?
+			&range.xid : ids_of_range(source, &range.selection, &count);
 
 		revert_ids(fcinfo, ids, count, action, false);
 		return;

@@ -36,7 +36,7 @@ typedef struct CommitOrder
 typedef struct ChangeList
 {
 	RowWalker	walker;
-	TableHistory *history;
+	SourceHistory *history;
 	ReturnSetInfo *result;
 	TimestampTz until;
 	bool		is_net;
@@ -57,7 +57,7 @@ note_time(const LogSummary *summary, void *arg)
 }
 
 TimestampTz
-row_changes_time_of(const TableHistory *history, int64 xid)
+row_changes_time_of(const SourceHistory *history, int64 xid)
 {
 	SummaryFilter filter = {DT_NOBEGIN, DT_NOEND, .xid_count = 1, .xids = &xid};
 	TimestampTz time = DT_NOBEGIN;
@@ -75,7 +75,7 @@ row_changes_time_of(const TableHistory *history, int64 xid)
 
 /* Returns the time of one end of the range, or a default. */
 static TimestampTz
-end_of_range(FunctionCallInfo fcinfo, const TableHistory *history, const char *prefix,
+end_of_range(FunctionCallInfo fcinfo, const SourceHistory *history, const char *prefix,
 			 TimestampTz default_time)
 {
 	LakeSelector selector;
@@ -91,7 +91,7 @@ end_of_range(FunctionCallInfo fcinfo, const TableHistory *history, const char *p
 
 /* Returns false for an empty list of identifier columns.  Raises 0A000 for any but the key. */
 static bool
-shows_updates(FunctionCallInfo fcinfo, const TableHistory *history)
+shows_updates(FunctionCallInfo fcinfo, const SourceHistory *history)
 {
 	List	   *key = NIL;
 	List	   *named = NIL;
@@ -105,7 +105,7 @@ shows_updates(FunctionCallInfo fcinfo, const TableHistory *history)
 	for (int i = 0; i < count; i++)
 		named = lappend(named, makeString(TextDatumGetCString(names[i])));
 	for (int i = 0; i < history->kept->key_count; i++)
-		key = lappend(key, makeString(NameStr(table_history_key_column(history, i)->attname)));
+		key = lappend(key, makeString(NameStr(source_history_key_column(history, i)->attname)));
 	if (count > 0 && (list_difference(key, named) != NIL || list_difference(named, key) != NIL))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -139,7 +139,7 @@ return_row(ChangeList *self, const char *type, const CommitOrder *commit, const 
 		CStringGetTextDatum(type),
 		Int32GetDatum(commit == NULL ? 0 : commit - self->commits.items),
 		Int64GetDatum(commit == NULL ? 0 : commit->xid),
-		table_history_value(self->history, cells).value
+		source_history_value(self->history, cells).value
 	};
 	bool		nulls[lengthof(values)] = {false, false, commit == NULL};
 
@@ -154,7 +154,7 @@ return_change(ChangeList *self, const CommitOrder *commit, const LakeBytes *befo
 	bool		is_update = has_both && self->shows_updates;
 	MemoryContext caller;
 
-	if (has_both && table_history_equal(self->history, before, after))
+	if (has_both && source_history_equal(self->history, before, after))
 		return;
 	caller = MemoryContextSwitchTo(self->scratch);
 	if (before != NULL)
@@ -176,7 +176,7 @@ list_step(RowWalker *walker, const RowStep *step)
 		return;
 	if (self->is_net)
 	{
-		self->last = table_history_copy(self->history, step->after);
+		self->last = source_history_copy(self->history, step->after);
 		self->has_last = true;
 		return;
 	}
@@ -201,7 +201,7 @@ end_key(RowWalker *walker, const LakeBytes *cells)
 void
 row_changes_list(FunctionCallInfo fcinfo, Oid source)
 {
-	TableHistory *history = table_history_open(source);
+	SourceHistory *history = source_history_open(source);
 	ChangeList	self = {{.step = list_step, .end = end_key}, history};
 	TimestampTz from = end_of_range(fcinfo, history, "from", DT_NOBEGIN);
 	EntryFilter filter = {0};
@@ -214,12 +214,13 @@ row_changes_list(FunctionCallInfo fcinfo, Oid source)
 				errmsg("range of changes ends before it begins"));
 	self.is_net = !PG_ARGISNULL(ARG_NET) && PG_GETARG_BOOL(ARG_NET);
 	self.shows_updates = shows_updates(fcinfo, history);
-	self.scratch = AllocSetContextCreate(CurrentMemoryContext, "changed row", ALLOCSET_DEFAULT_SIZES);
+	self.scratch = AllocSetContextCreate(CurrentMemoryContext, "changed row",
+										 ALLOCSET_DEFAULT_SIZES);
 	InitMaterializedSRF(fcinfo, 0);
 	self.result = (ReturnSetInfo *) fcinfo->resultinfo;
-	table_history_begin(history, from);
+	source_history_begin(history, from);
 	if (self.until < history->after)
-		table_history_begin(history, self.until);
+		source_history_begin(history, self.until);
 	filter.after = history->after;
 	filter.until = self.until;
 	lake_array_init(&self.commits, lake_current_arena());

@@ -6,12 +6,12 @@
 
 #include "fmgr.h"
 
-#include "pg/mirror/undo/table_history.h"
+#include "pg/mirror/undo/source_history.h"
 
 /* Implements SourceHistoryHooks.list_changes. */
 extern void row_changes_list(FunctionCallInfo fcinfo, Oid source);
 
 /* Returns the time of a transaction.  Raises 42704 unless the table's history has it. */
-extern TimestampTz row_changes_time_of(const TableHistory *history, int64 xid);
+extern TimestampTz row_changes_time_of(const SourceHistory *history, int64 xid);
 
 #endif							/* LAKE_ROW_CHANGES_H */

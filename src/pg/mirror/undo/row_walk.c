@@ -55,7 +55,7 @@ struct RowKeys
 
 typedef struct Walk
 {
-	const TableHistory *history;
+	const SourceHistory *history;
 	RowWalker  *walker;
 	RecordSorter *sorter;
 	RowKeys    *collected;		/* gets the keys of the entries, or NULL */
@@ -119,14 +119,14 @@ add_key(const LogEntry *entry, void *arg)
 }
 
 RowKeys *
-row_keys_collect(const TableHistory *history, const EntryFilter *filter,
+row_keys_collect(const SourceHistory *history, const EntryFilter *filter,
 				 bool (*accepts) (int64 xid, void *arg), void *arg)
 {
 	RowKeys    *keys = create_keys();
 
 	keys->accepts = accepts;
 	keys->arg = arg;
-	table_history_visit(history, filter, &(LogVisitor) {.entry = add_key, .arg = keys});
+	source_history_visit(history, filter, &(LogVisitor) {.entry = add_key, .arg = keys});
 	return keys;
 }
 
@@ -209,7 +209,7 @@ keep_values(Walk *walk)
 static void
 restore_row(Walk *walk)
 {
-	const TableHistory *history = walk->history;
+	const SourceHistory *history = walk->history;
 	ByteCursor	values = keep_values(walk);
 	ByteCursor	key = log_cursor(walk->key);
 	uint64		known_columns = cursor_varint(&values);
@@ -243,7 +243,7 @@ undo_entry(Walk *walk, int rows)
 			restore_row(walk);
 			return 1;
 		case ENTRY_LOSS:
-			table_history_throw_start(walk->history,
+			source_history_throw_start(walk->history,
 									  (HistoryStart) {walk->entry.time, OBSTACLE_OMITTED_VALUE});
 		default:
 			log_throw_corrupt();
@@ -260,8 +260,8 @@ compact(Walk *walk)
 	walk->entry_context = walk->spare_context;
 	walk->spare_context = old;
 	MemoryContextSwitchTo(walk->entry_context);
-	memcpy(walk->row, table_history_copy(walk->history, walk->row), size);
-	memcpy(walk->earlier, table_history_copy(walk->history, walk->earlier), size);
+	memcpy(walk->row, source_history_copy(walk->history, walk->row), size);
+	memcpy(walk->earlier, source_history_copy(walk->history, walk->earlier), size);
 	MemoryContextSwitchTo(walk->key_context);
 	MemoryContextReset(old);
 	walk->entry_bytes = 0;
@@ -271,7 +271,8 @@ compact(Walk *walk)
 static void
 undo_transaction(Walk *walk)
 {
-	RowStep		step = {walk->entry.time, walk->entry.xid, .after = walk->exists ? walk->row : NULL};
+	RowStep		step = {walk->entry.time, walk->entry.xid,
+						.after = walk->exists ? walk->row : NULL};
 	CommandId	outdated = InvalidCommandId;
 	int			rows = walk->exists;
 	bool		has_change = false;
@@ -285,7 +286,8 @@ undo_transaction(Walk *walk)
 
 		if (kind == ENTRY_OUTDATED)
 			outdated = walk->entry.command;
-		if (kind == ENTRY_OUTDATED || (kind == ENTRY_VERSION_ROW && walk->entry.command == outdated))
+		if (kind == ENTRY_OUTDATED ||
+			(kind == ENTRY_VERSION_ROW && walk->entry.command == outdated))
 			continue;
 		rows = undo_entry(walk, rows);
 		has_change = true;
@@ -317,7 +319,7 @@ walk_key(Walk *walk, const CurrentRow *current)
 		bool	   *nulls = palloc_array(bool, count);
 
 		heap_deform_tuple(current->tuple, walk->history->desc, values, nulls);
-		table_history_cells(walk->history, values, nulls, walk->row);
+		source_history_cells(walk->history, values, nulls, walk->row);
 	}
 	else
 		memset(walk->row, 0, count * sizeof(LakeBytes));
@@ -362,7 +364,7 @@ create_context(void)
 }
 
 void
-row_walk(const TableHistory *history, EntryFilter filter, RowKeys *keys, RowWalker *walker)
+row_walk(const SourceHistory *history, EntryFilter filter, RowKeys *keys, RowWalker *walker)
 {
 	MemoryContext context = create_context();
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -379,7 +381,7 @@ row_walk(const TableHistory *history, EntryFilter filter, RowKeys *keys, RowWalk
 		filter.keys = keys->listed;
 	}
 	filter.until = DT_NOEND;
-	table_history_visit(history, &filter, &(LogVisitor) {.entry = sort_entry, .arg = &walk});
+	source_history_visit(history, &filter, &(LogVisitor) {.entry = sort_entry, .arg = &walk});
 	walk.row = palloc_array(LakeBytes, history->desc->natts);
 	walk.earlier = palloc_array(LakeBytes, history->desc->natts);
 	walk.key_context = create_context();

@@ -14,7 +14,7 @@
 typedef struct RowKeys RowKeys;
 
 /* Collects the keys of the selected entries, as far as accepts() is NULL or true for their xids. */
-extern RowKeys *row_keys_collect(const TableHistory *history, const EntryFilter *filter,
+extern RowKeys *row_keys_collect(const SourceHistory *history, const EntryFilter *filter,
 								 bool (*accepts) (int64 xid, void *arg), void *arg);
 
 /* Sets *key to the next key, until the next call.  At the end, frees the set and returns false. */
@@ -45,7 +45,7 @@ typedef struct RowWalker
  * Walks the rows with these keys, or with any key if that is NULL, from the present back to
  * filter.after.  Raises 42704 if a change of such a row has destroyed a value that was not logged.
  */
-extern void row_walk(const TableHistory *history, EntryFilter filter, RowKeys *keys,
+extern void row_walk(const SourceHistory *history, EntryFilter filter, RowKeys *keys,
 					 RowWalker *walker);
 
 #endif							/* LAKE_ROW_WALK_H */

@@ -198,7 +198,8 @@ describe_author(Listing *self, ListedRow *row)
 		summary = end_object(object);
 		self->last_author.len = self->last_summary.len = 0;
 		buffer_append(&self->last_author, author.data, author.len);
-		buffer_append(&self->last_summary, DatumGetPointer(summary), VARSIZE(DatumGetPointer(summary)));
+		buffer_append(&self->last_summary, DatumGetPointer(summary),
+					  VARSIZE(DatumGetPointer(summary)));
 	}
 	row->summary = PointerGetDatum(self->last_summary.data);
 }
@@ -238,9 +239,9 @@ static void
 count_removal(void *arg)
 {
 	ListedRow  *row = arg;
-	TableHistory *history = table_history_open(row->relid);
+	SourceHistory *history = source_history_open(row->relid);
 
-	table_history_begin(history, row->time - 1);
+	source_history_begin(history, row->time - 1);
 	foreach_ptr(const LogEntry, event, history->versions)
 	{
 		int64		count = event->xid == row->id ? removed_rows_count(history, event) : 0;
@@ -264,17 +265,19 @@ find_histories(const Listing *self, const List *relids)
 
 		if (!replica_table.has_history(relid))
 			continue;
-		hidden_count += !table_history_may_read(relid);
-		if (!table_history_may_read(relid))
+		hidden_count += !source_history_may_read(relid);
+		if (!source_history_may_read(relid))
 			continue;
-		if ((history = table_history_if_running(relid)) == NULL)
+		if ((history = source_history_if_running(relid)) == NULL)
 		{
 			ereport(NOTICE,
-					errmsg("omitting table \"%s\", whose history must begin again", get_rel_name(relid)));
+					errmsg("omitting table \"%s\", whose history must begin again",
+						   get_rel_name(relid)));
 			continue;
 		}
 		histories = lappend(histories, unconstify(KeptHistory *, history));
-		if (self->selection.since != DT_NOBEGIN && log_find_start(history).time > self->selection.since &&
+		if (self->selection.since != DT_NOBEGIN &&
+			log_find_start(history).time > self->selection.since &&
 			short_count++ == 0)
 			example = history;
 	}
@@ -286,7 +289,8 @@ find_histories(const Listing *self, const List *relids)
 	if (example != NULL)
 		ereport(NOTICE,
 				errmsg_plural("history of %d table begins later than that",
-							  "histories of %d tables begin later than that", short_count, short_count),
+							  "histories of %d tables begin later than that", short_count,
+							  short_count),
 				errhint("The view lake.mirrors shows when, as for table \"%s\".",
 						get_rel_name(example->source)));
 	return histories;
@@ -359,7 +363,8 @@ list_commit(const Listing *self, const LakeRelation *relation, const LakeCommit 
 	ListedRow	row = {
 		commit->id, DatumGetTimestampTz(inspect_snapshot_time(commit->time_ms, info->id)),
 		text_from_lake(snapshot_author(info)),
-		text_from_lake(application != NULL ? application : snapshot_summary_value(info, "app-name")),
+		text_from_lake(application != NULL ?
+					   application : snapshot_summary_value(info, "app-name")),
 		text_from_lake(snapshot_summary_value(info, SUMMARY_MESSAGE)), .relid = relation->relid
 	};
 
@@ -382,7 +387,8 @@ list_lake_table(const Listing *self, Oid relid)
 		timestamp_to_unix_ms(self->selection.since) - 1, timestamp_to_unix_ms(self->selection.until)
 	};
 	const LakeRelation *relation = lake_commits_open(relid);
-	bool		shows_partitions = relation != NULL && privilege_reads_partitions(relation, GetUserId());
+	bool		shows_partitions = relation != NULL &&
+		privilege_reads_partitions(relation, GetUserId());
 
 	if (relation == NULL)
 		return;

@@ -4,8 +4,8 @@
  * 1. A transaction is undone in all tables that it has changed, or the call fails.  Half of a
  * transaction is a state that the application has never seen.
  *
- * 2. A transaction is undone once.  Each revert logs the ids of its transactions, and reverts of one
- * table wait for each other before they read those.
+ * 2. A transaction is undone once.  Each revert logs the ids of its transactions, and reverts of
+ * one table wait for each other before they read those.
  */
 #include "postgres.h"
 
@@ -24,7 +24,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/undo/undo_set.h"
-#include "pg/util/changed_tables.h"
+#include "pg/transaction/changed_tables.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -89,7 +89,7 @@ lock_table(const LocalUndo *undo, Oid relid)
 {
 	const Mirror *mirror = mirror_of_source(relid);
 
-	table_history_check_privilege(relid);
+	source_history_check_privilege(relid);
 
 	/* An earlier snapshot would miss the changes of those writers. */
 	if (undo->is_rollback && IsolationUsesXactSnapshot())
@@ -126,7 +126,7 @@ open_tables(LocalUndo *undo, List *sources)
 			continue;
 		if (!undo->is_listing)
 			lock_table(undo, relid);
-		table->history = table_history_open(relid);
+		table->history = source_history_open(relid);
 		table->transactions = hash_create("undone transactions", 16, &control,
 										  HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 		table->filter.after = DT_NOEND;
@@ -255,7 +255,7 @@ note_revert(const LocalUndo *undo, LocalTable *table, const LogEntry *event)
 static void
 finish_table(const LocalUndo *undo, LocalTable *table, TimestampTz after)
 {
-	table_history_begin(table->history, after);
+	source_history_begin(table->history, after);
 	foreach_ptr(const LogEntry, event, table->history->reverts)
 	{
 		const KnownTransaction *revert = undo_set_find(table, event->xid);
@@ -329,7 +329,8 @@ note_obstacle(const LogEntry *entry, void *arg)
 static TimestampTz
 find_cover(Selector *self, Oid relid)
 {
-	TimestampTz *start = bytes_map_find(&self->covers, (LakeBytes) {(uint8 *) &relid, sizeof relid});
+	TimestampTz *start = bytes_map_find(&self->covers,
+										(LakeBytes) {(uint8 *) &relid, sizeof relid});
 
 	if (start != NULL)
 		return *start;
@@ -337,10 +338,10 @@ find_cover(Selector *self, Oid relid)
 	*start = DT_NOEND;
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
-		const KeptHistory *history = table_history_if_running(mirror->source);
+		const KeptHistory *history = source_history_if_running(mirror->source);
 		HistoryCover cover = {mirror->source};
 
-		if (history == NULL || !table_history_may_read(mirror->source))
+		if (history == NULL || !source_history_may_read(mirror->source))
 			continue;
 		cover.start = log_find_start(history).time;
 		heap_log_visit(history->log, GetActiveSnapshot(), cover.start,
@@ -348,13 +349,14 @@ find_cover(Selector *self, Oid relid)
 		*start = Min(*start, cover.start);
 	}
 	bytes_map_add(&self->covers,
-				  bytes_copy(lake_current_arena(), (LakeBytes) {(uint8 *) &relid, sizeof relid}), start);
+				  bytes_copy(lake_current_arena(), (LakeBytes) {(uint8 *) &relid, sizeof relid}),
+				  start);
 	return *start;
 }
 
 /*
- * Does a call undo what a transaction has done to an ordinary table?  If a selection by id has found
- * nothing in a history that has that time, the transaction has left the rows as they were.
+ * Does a call undo what a transaction has done to an ordinary table?  If a selection by id has
+ * found nothing in a history that has that time, the transaction has left the rows as they were.
  */
 static bool
 covers_table(Selector *self, Oid relid, TimestampTz time)
@@ -375,17 +377,19 @@ throw_partial(Selector *self, const KnownTransaction *known, Oid relid)
 {
 	bool		has_history = OidIsValid(relid) &&
 		(is_lake_foreign_table(relid) || find_cover(self, relid) < known->time);
+	const char *detail = _("Its other tables are unknown, because track_counts was off.");
 
+	if (has_history)
+		detail = psprintf(_("It has also changed table \"%s\", which this call does not cover."),
+						  get_rel_name(relid));
+	else if (OidIsValid(relid))
+		detail = psprintf(_("It has also changed table \"%s\", "
+							"for which you have no history of that time."),
+						  get_rel_name(relid));
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("cannot undo only a part of transaction %lld", (long long) known->xid),
-			!OidIsValid(relid) ?
-			errdetail("Its other tables are unknown, because track_counts was off.") :
-			has_history ?
-			errdetail("It has also changed table \"%s\", which this call does not cover.",
-					  get_rel_name(relid)) :
-			errdetail("It has also changed table \"%s\", for which you have no history of that time.",
-					  get_rel_name(relid)),
+			errdetail_internal("%s", detail),
 			has_history ?
 			errhint("Use lake.revert_transactions(), which covers all tables.") :
 			errhint("To undo it in the other tables all the same, use lake.revert_transactions() with force => true."));
@@ -486,10 +490,11 @@ undo_set_of_ids(const int64 *xids, int count, UndoScope scope)
 	self.undo->is_listing = scope == SCOPE_LISTING;
 	if (count == 0)
 		return self.undo;
-	self.undo->arguments = count == 1 ? psprintf("revert => " INT64_FORMAT, xids[0]) : "revert => id";
+	self.undo->arguments = count == 1 ?
+		psprintf("revert => " INT64_FORMAT, xids[0]) : "revert => id";
 	foreach_ptr(KeptHistory, history, kept_history_list(InvalidOid))
 	{
-		if (table_history_may_read(history->source) && table_history_if_running(history->source))
+		if (source_history_may_read(history->source) && source_history_if_running(history->source))
 			readable = lappend(readable, history);
 	}
 	log_visit_summaries(readable, &filter, &(LogVisitor) {.summary = note_source, .arg = &sources});

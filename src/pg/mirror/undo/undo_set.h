@@ -10,7 +10,7 @@
 
 #include "pg/history/common/local_undo.h"
 #include "pg/mirror/undo/log_table.h"
-#include "pg/mirror/undo/table_history.h"
+#include "pg/mirror/undo/source_history.h"
 
 /* What a call knows of a transaction in one table */
 typedef struct KnownTransaction
@@ -25,7 +25,7 @@ typedef struct KnownTransaction
 
 typedef struct LocalTable
 {
-	TableHistory *history;
+	SourceHistory *history;
 	HTAB	   *transactions;	/* KnownTransactions */
 	int64		selected_count;
 	EntryFilter filter;			/* has all entries of the selected ones */
@@ -64,8 +64,9 @@ typedef enum UndoScope
 } UndoScope;
 
 /*
- * Selects transactions by their sorted ids, in all histories that the current user may read.  Passes
- * over those that are unknown there.  Raises 55000 if one has changed a table beyond the scope.
+ * Selects transactions by their sorted ids, in all histories that the current user may read.
+ * Passes over those that are unknown there.  Raises 55000 if one has changed a table beyond the
+ * scope.
  */
 extern LocalUndo *undo_set_of_ids(const int64 *xids, int count, UndoScope scope);
 

@@ -11,8 +11,8 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
-#include "pg/mirror/history_setup.h"
 #include "pg/mirror/log/heap_log.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
@@ -31,7 +31,8 @@
 bool
 history_step_is_possible(Oid target)
 {
-	const Mirror *mirror = foreign_table_has_option(target, HISTORY_OPTION) ? mirror_get(target) : NULL;
+	const Mirror *mirror = foreign_table_has_option(target, HISTORY_OPTION) ?
+		mirror_get(target) : NULL;
 
 	return mirror != NULL && OidIsValid(mirror->source) && mirror_may_write(mirror) &&
 		(kept_history_get(mirror->source) != NULL || mirror_state_read(target, NULL).is_copied);

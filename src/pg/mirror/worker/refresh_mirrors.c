@@ -527,7 +527,8 @@ static void
 run_history_step(MirrorPass *pass, MirrorJob *job, void (*function) (void *arg), HistoryStep *step)
 {
 	set_current(pass, job);
-	job->error = run_step(pass, job, 1 + history_backlog_bytes() / BYTES_PER_PATIENCE, function, step);
+	job->error = run_step(pass, job, 1 + history_backlog_bytes() / BYTES_PER_PATIENCE, function,
+						  step);
 	set_current(pass, NULL);
 	if (job->error != NULL)
 		record_tiering_error(job);

@@ -13,7 +13,7 @@
 #include "utils/lsyscache.h"
 #include "utils/pgstat_internal.h"
 
-#include "pg/util/changed_tables.h"
+#include "pg/transaction/changed_tables.h"
 #include "pg/util/compat_heap.h"
 #include "pg/util/extension_objects.h"
 

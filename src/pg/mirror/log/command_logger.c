@@ -22,8 +22,8 @@
 
 #include "pg/ddl/table/ddl_backfill.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/history_events.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/command_logger.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/log/row_logger.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
@@ -159,7 +159,9 @@ log_recent_rows(BulkChange *self, QueryScope *scope, const char *stale)
 	mirror_queue_visit(mirror->queue, GetActiveSnapshot(), log_row, self);
 }
 
-/* Describes the version for a state, and returns a condition for the rows that it lacks, or NULL. */
+/*
+ * Describes the version for a state, and returns a condition for the rows that it lacks, or NULL.
+ */
 static const char *
 choose_version(BulkChange *self, QueryScope *scope, const MirrorState *state)
 {

@@ -6,7 +6,7 @@
 #include "executor/executor.h"
 #include "utils/rel.h"
 
-#include "pg/util/row_router.h"
+#include "pg/mirror/cold/row_router.h"
 
 /* The server routes rows only for a ModifyTable node, so make one up. */
 static void

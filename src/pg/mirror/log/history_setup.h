@@ -66,8 +66,8 @@ extern void history_follow_drop(Oid relid);
 extern void history_follow_table(const Mirror *mirror);
 
 /*
- * Pauses the history of a table that has a new owner, and takes it out of its log.  The next refresh
- * begins it again in a log of that owner.
+ * Pauses the history of a table that has a new owner, and takes it out of its log.  The next
+ * refresh begins it again in a log of that owner.
  */
 extern void history_follow_owner(Oid source);
 

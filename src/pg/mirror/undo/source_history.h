@@ -3,8 +3,8 @@
  *
  * All of this uses the active snapshot, and allocates in the current memory context.
  */
-#ifndef LAKE_TABLE_HISTORY_H
-#define LAKE_TABLE_HISTORY_H
+#ifndef LAKE_SOURCE_HISTORY_H
+#define LAKE_SOURCE_HISTORY_H
 
 #include "nodes/execnodes.h"
 
@@ -12,7 +12,7 @@
 #include "pg/mirror/log/log_entry.h"
 #include "pg/mirror/mirror.h"
 
-typedef struct TableHistory
+typedef struct SourceHistory
 {
 	Oid			relid;
 	const char *name;
@@ -21,67 +21,71 @@ typedef struct TableHistory
 	TupleDesc	desc;			/* a copy; a row has a cell for each column */
 	Bitmapset  *absent;			/* indexes of dropped and virtual columns */
 
-	/* These are set by table_history_begin(). */
+	/* These are set by source_history_begin(). */
 	TimestampTz after;
 	LakeBytes  *fills;			/* for a column that was added, the cell of
 								 * rows deleted earlier; empty if unknown */
 	List	   *versions;		/* LogEntries of the kind ENTRY_VERSION */
 	List	   *reverts;		/* likewise of ENTRY_REVERT, newest first */
 
-	/* For table_history_row() */
+	/* For source_history_row() */
 	TupleTableSlot *slot;
 	ExprState **virtual_values; /* by index; NULL if there are none */
 	ExprContext *context;
-} TableHistory;
+} SourceHistory;
 
 /* Has the current user the owner's privileges, and does no policy of the table apply to it? */
-extern bool table_history_may_read(Oid relid);
+extern bool source_history_may_read(Oid relid);
 
 /* Raises 42501 if not. */
-extern void table_history_check_privilege(Oid relid);
+extern void source_history_check_privilege(Oid relid);
 
 /* Returns the definition of a table's history if that is running, or else NULL. */
-extern const KeptHistory *table_history_if_running(Oid relid);
+extern const KeptHistory *source_history_if_running(Oid relid);
 
 /* Makes that check, locks the table and its mirror, and raises 55000 unless the history runs. */
-extern TableHistory *table_history_open(Oid relid);
+extern SourceHistory *source_history_open(Oid relid);
 
 /*
  * Prepares to undo the changes after a time, or after the start of the history for DT_NOBEGIN.
  * Raises 42704 if the history does not go back that far, and 40001 if the snapshot is too old.
  */
-extern void table_history_begin(TableHistory *history, TimestampTz after);
+extern void source_history_begin(SourceHistory *history, TimestampTz after);
 
 /* Raises that 42704. */
-[[noreturn]] extern void table_history_throw_start(const TableHistory *history, HistoryStart start);
+[[noreturn]] extern void source_history_throw_start(const SourceHistory *history,
+													HistoryStart start);
 
 /* Returns the column with a position in the key. */
 static inline Form_pg_attribute
-table_history_key_column(const TableHistory *history, int position)
+source_history_key_column(const SourceHistory *history, int position)
 {
 	return TupleDescAttr(history->desc, history->kept->key[position] - 1);
 }
 
 /* Sets the cells of a row to copies of the values of all columns. */
-extern void table_history_cells(const TableHistory *history, const Datum *values, const bool *nulls,
+extern void source_history_cells(const SourceHistory *history, const Datum *values,
+								 const bool *nulls,
 								LakeBytes *cells);
 
 /* Returns a slot with a row, until the next call.  An empty cell is null. */
-extern TupleTableSlot *table_history_row(TableHistory *history, const LakeBytes *cells);
+extern TupleTableSlot *source_history_row(SourceHistory *history, const LakeBytes *cells);
 
 /* Likewise, but returns a value of the table's row type, or a null if cells is NULL. */
-extern NullableDatum table_history_value(TableHistory *history, const LakeBytes *cells);
+extern NullableDatum source_history_value(SourceHistory *history, const LakeBytes *cells);
 
 /* Returns a copy of a row and its bytes, or NULL for NULL. */
-extern LakeBytes *table_history_copy(const TableHistory *history, const LakeBytes *cells);
+extern LakeBytes *source_history_copy(const SourceHistory *history, const LakeBytes *cells);
 
 /* Are two rows equal in all stored columns? */
-extern bool table_history_equal(const TableHistory *history, const LakeBytes *a, const LakeBytes *b);
+extern bool source_history_equal(const SourceHistory *history, const LakeBytes *a,
+								 const LakeBytes *b);
 
 /*
  * Returns a select list with the table's columns for an alias, in which the dropped ones are null,
  * and sets *types to their types.
  */
-extern char *table_history_columns_sql(const TableHistory *history, const char *alias, List **types);
+extern char *source_history_columns_sql(const SourceHistory *history, const char *alias,
+										List **types);
 
-#endif							/* LAKE_TABLE_HISTORY_H */
+#endif							/* LAKE_SOURCE_HISTORY_H */

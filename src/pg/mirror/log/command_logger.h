@@ -4,8 +4,8 @@
  * These functions do nothing for a source without a history.  The table that they are given is the
  * source or one of its partitions.  Its writers and the refreshes of the mirror must be locked out.
  */
-#ifndef LAKE_HISTORY_EVENTS_H
-#define LAKE_HISTORY_EVENTS_H
+#ifndef LAKE_COMMAND_LOGGER_H
+#define LAKE_COMMAND_LOGGER_H
 
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/mirror.h"
@@ -34,6 +34,7 @@ extern void history_follow_columns(const Mirror *mirror, const TableChange *chan
 extern char *history_tag_name(int64 refresh);
 
 /* Tags the version of a refresh, for the refresh that finds the mark MIRROR_KEPT_VERSION. */
-extern void history_retain_version(const Mirror *mirror, const LakeSnapshot *version, int64 refresh);
+extern void history_retain_version(const Mirror *mirror, const LakeSnapshot *version,
+								   int64 refresh);
 
-#endif							/* LAKE_HISTORY_EVENTS_H */
+#endif							/* LAKE_COMMAND_LOGGER_H */

@@ -30,7 +30,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/mirror/create_mirror.h"
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/log/log_clock.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_objects.h"
@@ -70,7 +70,8 @@ history_is_log(Oid relid)
 {
 	const Mirror *mirror = mirror_get(relid);
 
-	return mirror != NULL && mirror->phase == MIRROR_DETACHED && strcmp(mirror->name, LOG_LABEL) == 0;
+	return mirror != NULL && mirror->phase == MIRROR_DETACHED &&
+		strcmp(mirror->name, LOG_LABEL) == 0;
 }
 
 /* Keeps other transactions from creating or dropping a log in a schema. */
@@ -104,11 +105,13 @@ create_log(const Mirror *mirror)
 	const ForeignServer *server = GetForeignServer(GetForeignServerIdByRelId(mirror->target));
 	RangeVar   *name = makeRangeVar(ddl_schema_name(schema),
 									ChooseRelationName("lake", NULL, LOG_LABEL, schema, false), -1);
-	Jsonb	   *options = DatumGetJsonbP(DirectFunctionCall1(jsonb_in, CStringGetDatum(LOG_OPTIONS)));
+	Jsonb	   *options = DatumGetJsonbP(DirectFunctionCall1(jsonb_in,
+															 CStringGetDatum(LOG_OPTIONS)));
 	Oid			log;
 
 	create_table_check_names(server->serverid, mirror->owner, name->schemaname, name->relname);
-	log = new_table_create(name, LOG_DEFINITION, new_table_clauses(server->servername, options, NULL));
+	log = new_table_create(name, LOG_DEFINITION,
+						   new_table_clauses(server->servername, options, NULL));
 	relation_revoke_all(log);
 	if (mirror->owner != GetUserId())
 		ATExecChangeOwner(log, mirror->owner, false, AccessExclusiveLock);
@@ -153,7 +156,8 @@ release_log(Oid log, bool drops)
 		error = lake_try_briefly(drop_log, &log, MAX_DROP_WAIT_MS);
 	if (error != NULL)
 		ereport(WARNING,
-				errmsg("could not drop unused log \"%s\": %s", get_rel_name(log), error_text(error)),
+				errmsg("could not drop unused log \"%s\": %s", get_rel_name(log),
+					   error_text(error)),
 				errhint("Drop it with DROP TABLE, since its entries no longer expire."));
 }
 
@@ -263,7 +267,8 @@ set_label(Oid target, const Interval *period)
 		text = DatumGetCString(DirectFunctionCall1(interval_out, PointerGetDatum(period)));
 	AtEOXact_GUC(true, nest_level);
 	ddl_store_table_options(target,
-							ddl_with_option(GetForeignTable(target)->options, HISTORY_OPTION, text));
+							ddl_with_option(GetForeignTable(target)->options, HISTORY_OPTION,
+											text));
 	CommandCounterIncrement();
 }
 

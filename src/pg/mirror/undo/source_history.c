@@ -22,12 +22,12 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/undo/log_table.h"
-#include "pg/mirror/undo/table_history.h"
+#include "pg/mirror/undo/source_history.h"
 #include "pg/util/audit.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
@@ -35,10 +35,10 @@
 #include "pg/util/runtime_pg.h"
 #include "types/value.h"
 
-/* The state of table_history_begin() */
+/* The state of source_history_begin() */
 typedef struct EventReader
 {
-	TableHistory *history;
+	SourceHistory *history;
 	HistoryStart start;
 	List	   *events;			/* LogEntries other than obstacles */
 	MemoryContext context;
@@ -47,16 +47,16 @@ typedef struct EventReader
 /* ---- opening ---- */
 
 bool
-table_history_may_read(Oid relid)
+source_history_may_read(Oid relid)
 {
 	return relation_exists(relid) && privilege_is_owner(relid, GetUserId()) &&
 		check_enable_rls(relid, InvalidOid, true) != RLS_ENABLED;
 }
 
 void
-table_history_check_privilege(Oid relid)
+source_history_check_privilege(Oid relid)
 {
-	if (!table_history_may_read(relid))
+	if (!source_history_may_read(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for the history of table %s", get_rel_name(relid)),
@@ -64,7 +64,7 @@ table_history_check_privilege(Oid relid)
 }
 
 const KeptHistory *
-table_history_if_running(Oid relid)
+source_history_if_running(Oid relid)
 {
 	const Mirror *mirror = mirror_of_source(relid);
 	const KeptHistory *history = mirror == NULL ? NULL : kept_history_get(relid);
@@ -74,7 +74,7 @@ table_history_if_running(Oid relid)
 
 /* Raises 55000 for a history that is not running. */
 [[noreturn]] static void
-throw_stopped(const TableHistory *history)
+throw_stopped(const SourceHistory *history)
 {
 	HistoryObstacle reason = history->mirror == NULL ? 0 :
 		history_restart_reason(history->mirror, history->kept);
@@ -92,7 +92,7 @@ throw_stopped(const TableHistory *history)
 
 /* Notes the columns that are not stored, and prepares to compute the virtual ones. */
 static void
-describe_columns(TableHistory *history)
+describe_columns(SourceHistory *history)
 {
 	Relation	rel = table_open(history->relid, NoLock);
 
@@ -118,18 +118,18 @@ describe_columns(TableHistory *history)
 	table_close(rel, NoLock);
 }
 
-TableHistory *
-table_history_open(Oid relid)
+SourceHistory *
+source_history_open(Oid relid)
 {
-	TableHistory *history = palloc0(sizeof *history);
+	SourceHistory *history = palloc0(sizeof *history);
 	const Mirror *seen = mirror_of_source(relid);
 
 	extension_check_version();
-	table_history_check_privilege(relid);
+	source_history_check_privilege(relid);
 	if (seen != NULL)
 		LockRelationOid(seen->target, AccessShareLock);
 	LockRelationOid(relid, AccessShareLock);
-	table_history_check_privilege(relid);
+	source_history_check_privilege(relid);
 	history->relid = relid;
 	history->name = get_rel_name(relid);
 	history->mirror = mirror_of_source(relid);
@@ -147,12 +147,13 @@ table_history_open(Oid relid)
 /* ---- events ---- */
 
 void
-table_history_throw_start(const TableHistory *history, HistoryStart start)
+source_history_throw_start(const SourceHistory *history, HistoryStart start)
 {
 	if (start.time == DT_NOEND)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
-				errmsg("history of table \"%s\" begins when this transaction commits", history->name),
+				errmsg("history of table \"%s\" begins when this transaction commits",
+					   history->name),
 				errdetail_internal("%s", obstacle_describe(start.obstacle)));
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_OBJECT),
@@ -163,7 +164,7 @@ table_history_throw_start(const TableHistory *history, HistoryStart start)
 
 /* Raises an error if the active snapshot sees changes of the table, but not their entries. */
 static void
-check_snapshot(const TableHistory *history)
+check_snapshot(const SourceHistory *history)
 {
 	const Mirror *mirror = history->mirror;
 	MirrorState state = mirror_state_read(mirror->target, GetActiveSnapshot());
@@ -178,8 +179,9 @@ check_snapshot(const TableHistory *history)
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("cannot use the history of table \"%s\" within a statement that has changed it",
 					   history->name));
-	if (mirror_has_cold_rows(mirror) && refresh_find_version(mirror, &state).match != VERSION_MATCHES)
-		table_history_throw_start(history,
+	if (mirror_has_cold_rows(mirror) &&
+		refresh_find_version(mirror, &state).match != VERSION_MATCHES)
+		source_history_throw_start(history,
 								  (HistoryStart) {GetCurrentTimestamp(), OBSTACLE_OTHER_ENGINE});
 }
 
@@ -213,7 +215,7 @@ compare_events(const ListCell *a, const ListCell *b)
 }
 
 void
-table_history_begin(TableHistory *history, TimestampTz after)
+source_history_begin(SourceHistory *history, TimestampTz after)
 {
 	EventReader reader = {history, log_find_start(history->kept), NIL, CurrentMemoryContext};
 	EntryFilter filter = {Max(after, reader.start.time), DT_NOEND, .selects_events = true};
@@ -223,7 +225,7 @@ table_history_begin(TableHistory *history, TimestampTz after)
 	log_visit_entries(history->kept, &filter, &(LogVisitor) {collect_event, NULL, &reader});
 	history->after = after == DT_NOBEGIN ? reader.start.time : after;
 	if (history->after < reader.start.time || reader.start.time == DT_NOEND)
-		table_history_throw_start(history, reader.start);
+		source_history_throw_start(history, reader.start);
 	history->fills = palloc0_array(LakeBytes, history->desc->natts);
 	history->versions = history->reverts = NIL;
 	list_sort(reader.events, compare_events);
@@ -245,7 +247,7 @@ table_history_begin(TableHistory *history, TimestampTz after)
 /* ---- rows ---- */
 
 void
-table_history_cells(const TableHistory *history, const Datum *values, const bool *nulls,
+source_history_cells(const SourceHistory *history, const Datum *values, const bool *nulls,
 					LakeBytes *cells)
 {
 	LakeBuffer	bytes = log_buffer();
@@ -260,7 +262,7 @@ table_history_cells(const TableHistory *history, const Datum *values, const bool
 }
 
 TupleTableSlot *
-table_history_row(TableHistory *history, const LakeBytes *cells)
+source_history_row(SourceHistory *history, const LakeBytes *cells)
 {
 	TupleTableSlot *slot = ExecClearTuple(history->slot);
 
@@ -282,9 +284,9 @@ table_history_row(TableHistory *history, const LakeBytes *cells)
 }
 
 NullableDatum
-table_history_value(TableHistory *history, const LakeBytes *cells)
+source_history_value(SourceHistory *history, const LakeBytes *cells)
 {
-	const TupleTableSlot *slot = cells == NULL ? NULL : table_history_row(history, cells);
+	const TupleTableSlot *slot = cells == NULL ? NULL : source_history_row(history, cells);
 	NullableDatum result = {.isnull = slot == NULL};
 
 	if (slot != NULL)
@@ -294,7 +296,7 @@ table_history_value(TableHistory *history, const LakeBytes *cells)
 }
 
 LakeBytes *
-table_history_copy(const TableHistory *history, const LakeBytes *cells)
+source_history_copy(const SourceHistory *history, const LakeBytes *cells)
 {
 	int			count = history->desc->natts;
 	Size		size = count * sizeof *cells;
@@ -318,7 +320,7 @@ table_history_copy(const TableHistory *history, const LakeBytes *cells)
 }
 
 bool
-table_history_equal(const TableHistory *history, const LakeBytes *a, const LakeBytes *b)
+source_history_equal(const SourceHistory *history, const LakeBytes *a, const LakeBytes *b)
 {
 	for (int i = 0; i < history->desc->natts; i++)
 	{
@@ -329,7 +331,7 @@ table_history_equal(const TableHistory *history, const LakeBytes *a, const LakeB
 }
 
 char *
-table_history_columns_sql(const TableHistory *history, const char *alias, List **types)
+source_history_columns_sql(const SourceHistory *history, const char *alias, List **types)
 {
 	StringInfo	sql = makeStringInfo();
 

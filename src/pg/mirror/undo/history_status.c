@@ -9,9 +9,9 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/mirror/history_setup.h"
+#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/undo/log_table.h"
-#include "pg/mirror/undo/table_history.h"
+#include "pg/mirror/undo/source_history.h"
 #include "pg/util/compat.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_history_of);
@@ -65,7 +65,8 @@ find_start(FmgrInfo *function, const KeptHistory *history)
 	if (!list_member_oid(state->logs, history->log))
 	{
 		state->logs = lappend_oid(state->logs, history->log);
-		foreach_ptr(const HistoryProgress, row, history_progress_list(history->log, GetActiveSnapshot()))
+		foreach_ptr(const HistoryProgress, row,
+					history_progress_list(history->log, GetActiveSnapshot()))
 			raise_obstacle(state, row->source, row->lost_at);
 		heap_log_visit(history->log, GetActiveSnapshot(), DT_NOBEGIN,
 					   &(LogVisitor) {.entry = note_entry, .arg = state});
@@ -81,7 +82,7 @@ lakefdw_history_of(PG_FUNCTION_ARGS)
 {
 	const Mirror *mirror = mirror_get(PG_GETARG_OID(0));
 	bool		exists = mirror != NULL && mirror_has_target(mirror);
-	const KeptHistory *history = exists ? table_history_if_running(mirror->source) : NULL;
+	const KeptHistory *history = exists ? source_history_if_running(mirror->source) : NULL;
 	const Interval *period = history != NULL ? &history->period :
 		exists ? history_wanted_period(mirror) : NULL;
 	TimestampTz start = history != NULL ? find_start(fcinfo->flinfo, history) : 0;
