@@ -206,7 +206,7 @@ def run_dump_and_restore(canary):
 def run_workers(canary):
     """Gives the workers each kind of job, and waits until they have done them all."""
     jobs = {
-        "copy and refresh": "bool_and(state = 'active' AND queued_rows = 0) FROM lake.mirrors",
+        "copy and refresh": "bool_and(state = 'active' AND queued_rows = 0) FROM lake.mirrors WHERE source IS NOT NULL",
         "drop a cold partition": "to_regclass('tiered_old') IS NULL",
         "compact": """count(*) > 0 FROM lake.maintenance_log
                       WHERE automatic AND action = 'rewrite_data_files' AND rel = 'lake_part'::regclass""",

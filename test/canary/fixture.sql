@@ -236,6 +236,27 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
   SELECT format('COPY (SELECT) TO PROGRAM %L', format('cat >/dev/null; cd "%s" && iconv -t UTF-16 rows.csv >utf16.csv', :'warehouse')) \gexec
 \endif
 
+-- These tables have a history, with one job in its lake table and one still in the heap.
+SET SESSION AUTHORIZATION author;
+CREATE TABLE logged (LIKE plain INCLUDING ALL);
+CREATE UNIQUE INDEX ON logged (o, (id + hit('unique_index'))) WHERE id > hit('unique_predicate');
+CREATE TABLE logged_typed (:columns, PRIMARY KEY (d, e, r, id), FOREIGN KEY (id) REFERENCES logged DEFERRABLE);
+CREATE TRIGGER on_row BEFORE INSERT OR UPDATE OR DELETE ON logged FOR EACH ROW EXECUTE FUNCTION on_row();
+CALL add_rows('logged');
+INSERT INTO logged_typed (id, at, e, o, r, a, p) SELECT id, at, e, o, r, a, p FROM logged;
+\if :lake
+  SELECT lake.keep_history(lake.mirror(rel, 'lake'), '1 day') FROM unnest('{logged, logged_typed}'::regclass[]) rel;
+  SET lakefdw.commit_message = 'job';
+  UPDATE logged SET v = 1, d = 2, a = '{2}', p = '(2)';
+  CALL lake.refresh_mirrors('logged');
+  CALL lake.refresh_mirrors('logged_typed');
+  BEGIN;
+  DELETE FROM logged_typed;
+  CALL add_rows('logged');
+  COMMIT;
+  RESET lakefdw.commit_message;
+\endif
+
 -- The supplier owns only types, a template and parents, which the author's tables use.
 SET SESSION AUTHORIZATION supplier;
 CREATE DOMAIN their_dom AS int DEFAULT hit('their_domain_default', 'supplier')

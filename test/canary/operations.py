@@ -257,8 +257,9 @@ FUNCTIONS = each("lake_keyed", REST_COMMITS) + each("lake_part", REST_COMMITS[:1
 ) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
 
 FIRST_TIME = "(SELECT min(committed_at) FROM lake.snapshots('{t}'))"
-# A partition that is newer than that time must be empty.
-FUNCTIONS += each("lake_keyed", [f"TRUNCATE like_part; SELECT * FROM lake.{name}('app', {FIRST_TIME})"
+# A partition that is newer than that time must be empty, and a history that is newer must end.
+FUNCTIONS += each("lake_keyed", [f"""TRUNCATE like_part; SELECT lake.keep_schema_history('app', '0');
+                                     SELECT * FROM lake.{name}('app', {FIRST_TIME})"""
                                  for name in ("revert_schema", "rollback_schema")], "TRUNCATE like_part")
 
 # Neither saving nor restoring a definition runs its callbacks.
@@ -478,8 +479,35 @@ FOLLOWING = once([OTHER_ENGINE + sql for sql in (
     "DROP TYPE doomed.state; DROP SCHEMA doomed",
 )], None, [SUPERUSER])
 
+JOBS = "lake.transactions('app') WHERE message = 'job'"
+BEFORE_JOBS = f"(SELECT min(committed_at) - interval '1 us' FROM {JOBS})"
+# A revert writes as its caller, and checks foreign keys as their owner.
+REWRITES = """CALL add_rows('logged'); UPDATE logged SET v = 1;
+    INSERT INTO logged_typed (id, at, e, r) SELECT id, at, e, span(0, 9) FROM logged;
+    DELETE FROM logged_typed; DELETE FROM logged"""
+
+ORDINARY_HISTORY = each("logged logged_typed", calls(
+    f"at(NULL::{{t}}, as_of => {BEFORE_JOBS})",
+    "changes(NULL::{t})",
+    f"conflicts(NULL::{{t}}, revert => (SELECT max(id) FROM {JOBS}))",
+), "TABLE logged; TABLE logged_typed", EVERYONE) + once(calls(
+    f"revert_transactions(ARRAY(SELECT id FROM {JOBS}))",
+    f"revert_snapshot('logged', (SELECT min(id) FROM {JOBS}))",
+), REWRITES, EVERYONE) + once(calls(
+    "transactions('app')",
+    "keep_history('typed', '0')",
+    "keep_history('spanning_parent', '1 day')",
+    "keep_history('logged', '0')",
+    "keep_schema_history('app', '0')",
+), None, EVERYONE) + once([REWRITES, "TRUNCATE logged, logged_typed"], SAME, EVERYONE) + each("logged_typed", [
+    "ALTER TABLE {t} ADD n dom",
+    "ALTER TABLE {t} DROP g",
+    "ALTER TABLE {t} OWNER TO heir",
+    "DROP TABLE {t}",
+], SAME)
+
 ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS + SUPPLIED + LENT + CLONES + TRANSPARENT + \
-    COLD_KEYS + FOLLOWING
+    COLD_KEYS + FOLLOWING + ORDINARY_HISTORY
 
 # These must use parallel workers, as each of their roles.
 WITH_WORKERS = once([
