@@ -29,6 +29,7 @@ import hudi_keys
 import keys
 import merge_table
 import merges
+import past
 import permitted
 import plans
 import runs
@@ -50,6 +51,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "history": (history.script, 30),
            "merges": (merges.script, 6),
            "undo": (undo.script, 8),
+           "past": (past.script, 1),
            "clones": (clones.script, 4),
            "cleanup": (cleanup.script, 3),
            "sqlsmith": (smith.query_script, 1),
@@ -101,6 +103,7 @@ REQUIRED = {
             "several runs", "several tables", "of revert", "of replacement")},
         ("pick", "key"): 0.5, ("pick", "several runs"): 0.1, ("required refusals", "conflict"): 1,
         **{("resolved conflicts", action): 1 for action in ("skip", "overwrite")}},
+    "past": {("compared", "SELECT"): 15, ("compared", "rows"): 100, ("compared", "CALL"): 5},
     "clones": {
         **{("merged", name): 0.5 for name in (
             "v2", "v3", "key", "ids", "values", "added column", "into a clone")},
@@ -223,6 +226,8 @@ def scripts():
     # The suite has already run the scripts with keys, in a cluster that has key locks.
     others = [source for source in SOURCES if duration or source != "keys"]
     rounds, sources = DEFAULT_ROUNDS, os.environ.get("TESTS", "").split() or others
+    if twins.administer("postgres", "SHOW shared_preload_libraries") == [("",)]:
+        sources = [source for source in sources if source != "past"]
     if queries := os.environ.get("QUERIES"):
         rounds = math.ceil(int(queries) / analytics.SCRIPT_QUERIES / SOURCES["analytics"][1])
         sources = ["analytics"]

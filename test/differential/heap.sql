@@ -73,6 +73,15 @@ BEGIN
 		pg_typeof(model), label);
 END $$;
 
+CREATE PROCEDURE keep_history(name text) LANGUAGE sql AS '';
+
+CREATE PROCEDURE save_instant(name text, label text) LANGUAGE sql AS 'CALL save_version(name, label)';
+
+CREATE PROCEDURE restore_instant(name text, label text) LANGUAGE sql AS 'CALL restore_version(name, label)';
+
+CREATE FUNCTION changes_after(model anyelement, label text, OUT item text, OUT added bigint)
+RETURNS SETOF record LANGUAGE sql AS 'SELECT * FROM changes_since(model, label)';
+
 CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE plpgsql AS $$
 BEGIN
 	EXECUTE command;

@@ -123,6 +123,28 @@ RETURNS SETOF record LANGUAGE sql AS $$
 	WHERE added <> 0
 $$;
 
+CREATE PROCEDURE keep_history(name text) LANGUAGE sql AS $$
+	SELECT lake.keep_history(name::regclass, '1 day')
+$$;
+
+-- Like save_version and restore_version, for an ordinary table with a history.
+CREATE PROCEDURE save_instant(name text, label text) LANGUAGE sql AS $$
+	SELECT run(format('CREATE VIEW %I AS SELECT * FROM lake.at(NULL::%I, as_of => %L);
+		COMMENT ON VIEW %1$I IS %3$L', label, name, clock_timestamp()))
+$$;
+
+CREATE PROCEDURE restore_instant(name text, label text) LANGUAGE sql AS $$
+	SELECT lake.rollback_to_timestamp(name::regclass, obj_description(label::regclass)::timestamptz)
+$$;
+
+CREATE FUNCTION changes_after(model anyelement, label text, OUT item text, OUT added bigint)
+RETURNS SETOF record LANGUAGE sql AS $$
+	SELECT * FROM (
+		SELECT "row"::text, sum(CASE WHEN _change_type IN ('insert', 'update_after') THEN 1 ELSE -1 END) AS added
+		FROM lake.changes(model, from_as_of => obj_description(label::regclass)::timestamptz) GROUP BY 1) c
+	WHERE added <> 0
+$$;
+
 -- Uses a plain MERGE wherever the parser accepts one.
 CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE plpgsql AS $$
 BEGIN

@@ -271,15 +271,15 @@ suite_isolation()
 	schedule_skip "$out/schedule" || return 1
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR"/{races,hudi}
 	# The conflicts_* specs share the tables that races.sql has set up.
-	run_specs isolation -vE '^test: (conflicts|key|transparent)_' || status=1
+	run_specs isolation -vE '^test: (conflicts|heap|key|transparent)_' || status=1
 	run_specs transparent -e '^test: transparent_' || status=1
 	run_specs races -e '^test: conflicts_' || status=1
 	run_generated conflicts $stride || status=1
 	run_generated histories "${SEED:-2}" "${HISTORIES:-$((100 / stride))}" || status=1
-	# Key locks need preloading, which would keep the other specs from using the test library.
+	# Key locks and histories need preloading, which would keep the other specs from using the test library.
 	as_server "$PG_BIN/pg_ctl" -D "$CLUSTER_DIR/data" -w -s -l "$CLUSTER_DIR/server.log" \
 		-o "-c shared_preload_libraries=lakefdw -c max_worker_processes=0" restart </dev/null &&
-		run_specs preloaded -e '^test: key_' || status=1
+		run_specs preloaded -E '^test: (heap|key)_' || status=1
 	cat "$out/run.log"
 	if ls "$out"/*.diffs >/dev/null 2>&1; then
 		cat "$out"/*.diffs
@@ -332,7 +332,7 @@ suite_tap()
 	dir=$(scratch_directory)
 	CLUSTER_DIR=$dir
 	cp -r doc/{existing-lake,managed-postgresql,update-from-0.8}.md test/tap test/data/{dumps,lake,reader} \
-		test/support/lake_tables.sql test/support/races.sql test/data/races.tar.gz \
+		test/support/{lake_tables.sql,races.sql,shifted_clock.c} test/data/races.tar.gz \
 		test/remote test/servers test/demo/demo.sql test/data/demo.tar.gz "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
 	cluster_initdb "$dir/template" "$CLUSTER_USER" || return 1
@@ -384,15 +384,34 @@ run_differential()
 	return $status
 }
 
-# Key locks need preloading, so the scripts with keys get a cluster of their own.
+# Key locks and the history of ordinary tables need preloading, so their scripts get a cluster of their own.
 suite_differential()
 {
+	local preloaded settings=("shared_preload_libraries = 'lakefdw'" "max_worker_processes = 0")
+
 	test/support/deps.sh locales-all sqlsmith || return 1
-	if [[ -z ${QUERIES:-} && ${REPLAY:-${TESTS:-keys}} == *keys* ]]; then
-		TESTS=keys DURATION= run_differential "shared_preload_libraries = 'lakefdw'" \
-			"max_worker_processes = 0" || return 1
+	preloaded=$(grep -owE 'keys|past' <<<"${REPLAY:-${TESTS:-keys past}}" | xargs)
+	if [[ ${TESTS:-} == past || ${REPLAY:-} == *-past-* ]]; then
+		run_differential "${settings[@]}"
+		return
+	elif [[ -z ${QUERIES:-} && -n $preloaded ]]; then
+		TESTS=$preloaded DURATION= run_differential "${settings[@]}" || return 1
 	fi
 	run_differential
+}
+
+# This test has a cluster of its own, with workers, and kills its processes.
+run_history_storm()
+{
+	local status
+
+	cluster_create "jit = off" "statement_timeout = 5min" "deadlock_timeout = 30ms" \
+		"max_prepared_transactions = 50" "shared_preload_libraries = 'lakefdw'" \
+		"lakefdw.mirror_interval = 200ms" "lakefdw.maintenance_naptime = 1s" || return 1
+	PYTHONPATH=test/differential:test/support test/support/python -u -m history_storm "$CLUSTER_DIR/server.log"
+	status=$?
+	cluster_destroy
+	return $status
 }
 
 # No worker or timer may act by itself: the scripts refresh mirrors and resolve deadlocks.
@@ -400,6 +419,11 @@ suite_sessions()
 {
 	local status=0
 
+	if [ "${TESTS:-}" = history_storm ]; then
+		run_history_storm
+		return
+	fi
+	[ -n "${MATRIX:-}${REPLAY:-}${TESTS:-}" ] || run_history_storm || status=1
 	. test/support/readers.sh &&
 		cluster_create "jit = off" "statement_timeout = 5min" "deadlock_timeout = 1h" \
 			"shared_preload_libraries = 'lakefdw_test'" "lakefdw.maintenance_max_workers = 0" \

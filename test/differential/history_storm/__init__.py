@@ -1,0 +1,1 @@
+"""A randomized test of the history of ordinary tables; see __main__.py."""

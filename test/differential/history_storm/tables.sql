@@ -1,0 +1,56 @@
+-- The application of the storm, whose tables all have a history.  The database has the server "lake".
+CREATE TYPE state AS ENUM ('new', 'paid', 'closed');
+CREATE TYPE address AS (street text, number integer);
+CREATE DOMAIN amount AS numeric CHECK (VALUE >= 0);
+CREATE TABLE account (id integer PRIMARY KEY, email varchar(20) UNIQUE, n integer, body text,
+	token uuid, seen timestamptz, settings jsonb, raw json, price amount, state state, tags text[],
+	home address, period tstzrange, host inet, wait interval, ratio float8, picture bytea, code char(6),
+	twice bigint GENERATED ALWAYS AS (2 * n) STORED);
+CREATE TABLE note (id integer PRIMARY KEY, account integer REFERENCES account ON UPDATE CASCADE ON DELETE CASCADE,
+	n integer, body text);
+CREATE TABLE event (id integer PRIMARY KEY, n integer, body text) PARTITION BY RANGE (id);
+CREATE TABLE event_low PARTITION OF event FOR VALUES FROM (0) TO (10);
+CREATE TABLE event_high (body text, n integer, id integer NOT NULL);
+ALTER TABLE event ATTACH PARTITION event_high FOR VALUES FROM (10) TO (100);
+CREATE TABLE visit (id integer PRIMARY KEY, at date NOT NULL, n integer, body text);
+
+SELECT lake.mirror_schema('public', 'lake');
+SELECT lake.set_tiering('visit', 'at', '1 day');
+SELECT lake.keep_schema_history('public', '1 day');
+
+-- The rest is the test's own record.
+CREATE SCHEMA test;
+CREATE TABLE test.writes (number bigserial, rel text, id integer, xid xid8 DEFAULT pg_current_xact_id());
+CREATE INDEX ON test.writes (rel, id, number);
+CREATE FUNCTION test.note_write() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+	-- A cached plan with OLD.id would not survive the widening of the key.
+	INSERT INTO test.writes (rel, id)
+	VALUES (TG_ARGV[0], (to_jsonb(OLD) -> 'id')::integer), (TG_ARGV[0], (to_jsonb(NEW) -> 'id')::integer);
+	RETURN NULL;
+END $$;
+
+DO $$
+DECLARE
+	rel text;
+BEGIN
+	FOREACH rel IN ARRAY '{account, note, event, visit}'::text[] LOOP
+		EXECUTE format('CREATE TRIGGER note_write AFTER INSERT OR UPDATE OR DELETE ON %s
+			FOR EACH ROW EXECUTE FUNCTION test.note_write(%1$L)', rel);
+	END LOOP;
+END $$;
+
+-- Returns a table's column numbers and its rows, now or at a time.  A long value is replaced by its digest.
+CREATE FUNCTION test.copy(rel regclass, as_of timestamptz, condition text, OUT columns text[], OUT "rows" json)
+LANGUAGE plpgsql AS $$
+DECLARE
+	cells text;
+BEGIN
+	SELECT array_agg(attnum ORDER BY attnum),
+		string_agg(format('CASE WHEN length(t.%I::text) > 80 THEN md5(t.%1$I::text) ELSE t.%1$I::text END', attname),
+			', ' ORDER BY attnum)
+	INTO columns, cells FROM pg_attribute WHERE attrelid = rel AND attnum > 0 AND NOT attisdropped;
+	EXECUTE format('SELECT coalesce(json_agg(ARRAY[%s]), ''[]'') FROM %s t WHERE %s', cells,
+		CASE WHEN as_of IS NULL THEN rel::text ELSE format('lake.at(NULL::%s, as_of => %L)', rel, as_of) END, condition)
+	INTO "rows";
+END $$;
