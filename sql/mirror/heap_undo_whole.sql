@@ -46,6 +46,15 @@ COMMIT;
 SELECT count(*) > 0 FROM lake.revert_schema('whole', since => :'start');
 SELECT * FROM (TABLE a UNION ALL TABLE b) t ORDER BY 1;
 
+-- A later change conflicts even if it has arrived at the old value, or has returned to the bad one.
+UPDATE a SET n = n - 1;
+SELECT last_id() AS job \gset
+UPDATE a SET n = n + 1;
+UPDATE a SET n = 0 WHERE id = 2;
+SELECT * FROM lake.conflicts(NULL::a, revert => :job) ORDER BY 1;
+SELECT left(undo(:job), 5), undo(:job, 'skip');
+TABLE a ORDER BY 1;
+
 -- Ranges that adjoin have been shifted.
 BEGIN;
 DO $$ BEGIN FOR i IN REVERSE 6..1 LOOP

@@ -10,11 +10,12 @@
 #include "access/table.h"
 #include "access/transam.h"
 #include "catalog/partition.h"
-#include "catalog/pg_partitioned_table.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_partitioned_table.h"
 #include "storage/bufmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
+#include "utils/syscache.h"
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/stale_rows.h"

@@ -6,6 +6,9 @@
  * inserted it with different values.  Only versions are compared, so neither the number of the
  * commits between them nor their engines matter.
  *
+ * The history of an ordinary table also tells which columns others have changed.  Those conflict
+ * even if they have arrived at one of the step's values, as a counter easily does.
+ *
  * What others have changed stays disputed in all further steps, even if one step agrees with it.
  */
 #include "postgres.h"
@@ -155,10 +158,13 @@ merge_update(RowMerge *row, const RowVersion *old, const RowVersion *new)
 			continue;
 		if (!differs(row, i, row->cells, new->cells))
 		{
-			row->anticipated += differs(row, i, old->cells, new->cells);
+			is_changed = differs(row, i, old->cells, new->cells);
+			row->anticipated += is_changed;
+			disputes_any |= is_changed && bms_is_member(i, row->rewritten);
 			continue;
 		}
-		is_changed = differs(row, i, row->cells, old->cells) || bms_is_member(i, row->disputed);
+		is_changed = differs(row, i, row->cells, old->cells) || bms_is_member(i, row->disputed) ||
+			bms_is_member(i, row->rewritten);
 		is_disputed = is_changed && differs(row, i, old->cells, new->cells);
 		disputes_any |= is_disputed;
 		if (!is_changed || (is_disputed && row->action == RESOLVE_OVERWRITE))
@@ -232,7 +238,7 @@ row_merge_begin(RowMerge *row, const RowVersion *current)
 {
 	row->current = current;
 	row->is_touched = row->has_change = row->touches_next_change = false;
-	row->disputed = NULL;
+	row->disputed = row->rewritten = row->rewritten_next = NULL;
 	take_version(row, current);
 }
 
@@ -241,6 +247,17 @@ void
 row_merge_touch(RowMerge *row)
 {
 	row->touches_next_change = true;
+}
+
+void
+row_merge_rewrite(RowMerge *row, const LakeBytes *before, const LakeBytes *after)
+{
+	row_merge_touch(row);
+	for (int i = 0; i < row->column_count && before != NULL && after != NULL; i++)
+	{
+		if (differs(row, i, before, after))
+			row->rewritten_next = bms_add_member(row->rewritten_next, i);
+	}
 }
 
 /*
@@ -260,7 +277,8 @@ row_merge_step(RowMerge *row, const RowVersion *old, const RowVersion *new)
 	 * that others have written must be a change of its own, even if the
 	 * values are equal, so that may_delete() sees the conflict.
 	 */
-	if (row->has_change && (!continues(row, row->new, old) || deletes_touched_row))
+	if (row->has_change &&
+		(!continues(row, row->new, old) || deletes_touched_row || row->rewritten_next != NULL))
 	{
 		Bitmapset  *disputed = find_disputed(row, row->old);
 
@@ -275,6 +293,8 @@ row_merge_step(RowMerge *row, const RowVersion *old, const RowVersion *new)
 		row->old = old;
 		row->is_touched |= row->touches_next_change;
 		row->touches_next_change = false;
+		row->rewritten = bms_join(row->rewritten, row->rewritten_next);
+		row->rewritten_next = NULL;
 	}
 	row->new = new;
 	row->has_change = true;

@@ -58,6 +58,9 @@ struct RowMerge
 	bool		is_touched;		/* have others written it after the commits
 								 * that are being undone? */
 	Bitmapset  *disputed;		/* columns that earlier steps found changed */
+	Bitmapset  *rewritten;		/* columns that others have changed after the
+								 * pending change */
+	Bitmapset  *rewritten_next; /* those between it and the next step */
 	bool		has_change;		/* is one from "old" to "new" pending? */
 	bool		touches_next_change;
 	const RowVersion *old;
@@ -69,6 +72,12 @@ extern void row_merge_begin(RowMerge *row, const RowVersion *current);
 
 /* In a revert, says that other commits have written the key after those of the next step. */
 extern void row_merge_touch(RowMerge *row);
+
+/*
+ * Likewise for a caller that knows the versions before and after such a commit.  The columns in
+ * which they differ then conflict, whatever their present values are.
+ */
+extern void row_merge_rewrite(RowMerge *row, const LakeBytes *before, const LakeBytes *after);
 
 /* Applies the change from a base to an incoming version. */
 extern void row_merge_step(RowMerge *row, const RowVersion *old, const RowVersion *new);

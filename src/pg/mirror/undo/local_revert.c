@@ -182,7 +182,7 @@ begin_key(RowWalker *walker, const CurrentRow *row, const LakeBytes *cells)
 		latest = lock_latest(plan, row, cells);
 	row_merge_begin(&plan->merge, make_version(history, latest));
 	if (latest != cells && (latest == NULL || !source_history_equal(history, latest, cells)))
-		row_merge_touch(&plan->merge);
+		row_merge_rewrite(&plan->merge, cells, latest);
 }
 
 /* Merges a run of selected transactions, if there is one, given the row before it. */
@@ -221,7 +221,7 @@ take_step(RowWalker *walker, const RowStep *step)
 	end_run(plan, step->after);
 	known = undo_set_find(plan->table, step->xid);
 	if (known == NULL || (!known->is_reverted && !known->is_revert))
-		row_merge_touch(&plan->merge);
+		row_merge_rewrite(&plan->merge, step->before, step->after);
 }
 
 static void
