@@ -6,9 +6,9 @@ CREATE SERVER undo FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', cata
 CREATE ROLE regress_undo_owner;
 CREATE ROLE regress_undo_job IN ROLE pg_read_all_data, pg_write_all_data;
 GRANT USAGE ON FOREIGN SERVER undo TO regress_undo_owner, regress_undo_job;
-CREATE SCHEMA shop AUTHORIZATION regress_undo_owner;
+CREATE SCHEMA store AUTHORIZATION regress_undo_owner;
 SET ROLE regress_undo_owner;
-SET search_path = shop;
+SET search_path = store;
 SET lakefdw.default_server = undo;
 CREATE TYPE state AS ENUM ('new', 'paid');
 CREATE TABLE customers (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, email varchar(20) UNIQUE, notes jsonb);
@@ -21,16 +21,16 @@ INSERT INTO orders VALUES (1, 1, 'new', 10.0, 5), (2, 1, 'paid', 20.00, 5), (3, 
 
 -- A table needs a mirror and a key.
 SELECT lake.keep_history('orders', '5 days');
-SELECT count(*) FROM lake.mirror_schema('shop', 'undo');
+SELECT count(*) FROM lake.mirror_schema('store', 'undo');
 SELECT lake.keep_history('keyless', '5 days');
 SELECT lake.keep_history('orders', '-1 day');
 SELECT * FROM lake.at(NULL::orders, as_of => now());
 SELECT now() AS too_early \gset
-SELECT * FROM lake.keep_schema_history('shop', '5 days');
+SELECT * FROM lake.keep_schema_history('store', '5 days');
 SELECT source, history, history_since > :'too_early' FROM lake.mirrors WHERE source::text IN ('orders', 'keyless');
 CALL lake.refresh_mirrors();
 
-CREATE FUNCTION last_id() RETURNS bigint RETURN (SELECT id FROM lake.transactions('shop') ORDER BY committed_at DESC LIMIT 1);
+CREATE FUNCTION last_id() RETURNS bigint RETURN (SELECT id FROM lake.transactions('store') ORDER BY committed_at DESC LIMIT 1);
 CREATE FUNCTION undo(id bigint, on_conflict text = 'error', force boolean = false)
   RETURNS TABLE (rel regclass, added bigint, removed bigint, combined bigint, conflicts bigint)
   BEGIN ATOMIC
@@ -46,7 +46,7 @@ SET application_name = 'pricing';
 SET lakefdw.commit_message = 'run 7';
 UPDATE orders SET price = 0;
 RESET lakefdw.commit_message;
-SET application_name = 'shop';
+SET application_name = 'store';
 RESET SESSION AUTHORIZATION;
 SET ROLE regress_undo_owner;
 SELECT last_id() AS job \gset
@@ -55,8 +55,8 @@ UPDATE orders SET stock = 4 WHERE id = 1;
 UPDATE orders SET price = 33 WHERE id = 3;
 
 SELECT committed_by, application, message, summary, rel, rows_added, rows_removed
-  FROM lake.transactions('shop', since => :'start', committed_by => 'regress_undo_job');
-SELECT count(*) FROM lake.transactions('shop', since => :'start');
+  FROM lake.transactions('store', since => :'start', committed_by => 'regress_undo_job');
+SELECT count(*) FROM lake.transactions('store', since => :'start');
 SELECT * FROM lake.at(NULL::orders, as_of => :'before_job') ORDER BY id;
 SELECT * FROM lake.at(NULL::orders, as_of => :'start') WHERE id = 1;
 SELECT lake.at(NULL::orders, as_of => :'start') ORDER BY 1;
@@ -97,7 +97,7 @@ COMMIT;
 CREATE TRIGGER refuse_before BEFORE INSERT ON orders FOR EACH ROW EXECUTE FUNCTION refuse();
 CREATE TRIGGER refuse_after AFTER INSERT ON customers FOR EACH ROW EXECUTE FUNCTION refuse();
 SELECT count(DISTINCT id), count(DISTINCT committed_at), array_agg(rel ORDER BY rel::text)
-  FROM lake.transactions('shop', since => :'before_delete');
+  FROM lake.transactions('store', since => :'before_delete');
 SELECT FROM lake.revert_snapshot('customers', last_id());
 SELECT FROM lake.rollback_to_timestamp('customers', :'before_delete');
 SELECT * FROM undo(last_id());
@@ -165,7 +165,7 @@ DO $$ BEGIN
 END $$;
 SELECT count(*) FROM lake.at(NULL::orders, as_of => :'before_savepoints');
 COMMIT;
-SELECT rows_added, rows_removed FROM lake.transactions('shop', since => :'before_savepoints');
+SELECT rows_added, rows_removed FROM lake.transactions('store', since => :'before_savepoints');
 SET work_mem = '64kB';
 SELECT * FROM undo(last_id());
 RESET work_mem;
@@ -195,14 +195,14 @@ UPDATE counters SET n = past_sum(:'before_triggers');
 SELECT * FROM lake.rollback_to_timestamp('counters', :'before_triggers');
 TABLE counters ORDER BY name;
 
--- Whole schemas.  A repeated revert finds nothing left to do.
+-- Whole schemas.  A repeated revert changes nothing.
 SELECT now() AS before_schema \gset
 DELETE FROM customers;
 INSERT INTO events VALUES (3);
-SELECT rel, rows_added, rows_removed, detail FROM lake.revert_schema('shop', since => :'before_schema') ORDER BY rel::text;
-SELECT count(*) FROM lake.revert_schema('shop', since => :'before_schema') WHERE rows_added + rows_removed > 0;
+SELECT rel, rows_added, rows_removed, detail FROM lake.revert_schema('store', since => :'before_schema') ORDER BY rel::text;
+SELECT count(*) FROM lake.revert_schema('store', since => :'before_schema') WHERE rows_added + rows_removed > 0;
 UPDATE orders SET stock = 77;
-SELECT rel, rows_added FROM lake.rollback_schema('shop', :'before_schema') WHERE rows_added > 0;
+SELECT rel, rows_added FROM lake.rollback_schema('store', :'before_schema') WHERE rows_added > 0;
 TABLE orders EXCEPT SELECT * FROM lake.at(NULL::orders, as_of => :'before_schema');
 
 -- Only the owner reads a history, unless a policy applies to it.  No one else reads the log.
@@ -216,7 +216,7 @@ SET ROLE regress_undo_job;
 EXECUTE past;
 SELECT count(*) FROM lake.changes(NULL::orders);
 SELECT count(*) FROM lake.conflicts(NULL::orders, revert => :job);
-SELECT DISTINCT rel FROM lake.transactions('shop');
+SELECT DISTINCT rel FROM lake.transactions('store');
 SELECT * FROM undo(:deleted);
 SELECT lake.keep_history('orders', '0');
 SELECT count(*) FROM lake_history;
@@ -239,10 +239,10 @@ SELECT lake.keep_history('orders', '5 days');
 EXECUTE past;
 RESET ROLE;
 SELECT DISTINCT abs(source)::regclass FROM lake_history WHERE committed_at < :'expiry';
-SELECT * FROM lake.keep_schema_history('shop', '0');
+SELECT * FROM lake.keep_schema_history('store', '0');
 SELECT to_regclass('lake_history'), (SELECT count(*) FROM lake_private.history_progress);
 
 SET client_min_messages = warning;
-DROP SCHEMA shop CASCADE;
+DROP SCHEMA store CASCADE;
 DROP SERVER undo;
 DROP ROLE regress_undo_owner, regress_undo_job;

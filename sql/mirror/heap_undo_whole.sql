@@ -16,6 +16,7 @@ CREATE TABLE secrets (id int PRIMARY KEY, secret text);
 CREATE TABLE facts (n int) USING iceberg;
 INSERT INTO a VALUES (1, 1), (2, 1);
 INSERT INTO b VALUES (1, 1);
+INSERT INTO facts VALUES (0);
 INSERT INTO secrets VALUES (1, 'x');
 INSERT INTO bookings SELECT g, int4range(g * 10, g * 10 + 10) FROM generate_series(1, 6) g;
 SELECT count(*) FROM lake.mirror_schema('whole', 'undo_whole');
@@ -79,6 +80,72 @@ SELECT undo(:truncated);
 CALL lake.refresh_mirrors();
 SELECT undo(:truncated);
 SELECT lake.keep_history('secrets', '0');
+
+-- A table in which a revert has changed nothing remembers it too.
+BEGIN;
+DELETE FROM a WHERE id = 2;
+UPDATE b SET n = 6;
+COMMIT;
+SELECT last_id() AS job \gset
+INSERT INTO a VALUES (2, 7);
+SELECT undo(:job);
+DELETE FROM a WHERE id = 2;
+SELECT left(undo(:job), 5), (SELECT count(*) FROM a);
+
+-- A change that shares its transaction with a revert conflicts like any other.
+UPDATE a SET n = n - 1;
+SELECT last_id() AS job \gset
+INSERT INTO a VALUES (2, 7);
+BEGIN;
+SELECT undo(last_id());
+UPDATE a SET n = n + 1;
+COMMIT;
+SELECT left(undo(:job), 5);
+
+-- The rollback of a lake table cannot be reverted.
+SELECT now() AS before_load \gset
+BEGIN;
+INSERT INTO a VALUES (2, 7);
+INSERT INTO facts VALUES (2);
+COMMIT;
+SELECT count(*) > 0 FROM lake.rollback_schema('whole', :'before_load');
+SELECT undo(last_id());
+
+-- A lake table has been dropped and recovered.
+BEGIN;
+INSERT INTO a VALUES (2, 7);
+INSERT INTO facts VALUES (3);
+COMMIT;
+SELECT last_id() AS job \gset
+SET lakefdw.deletion_delay = '1h';
+SET client_min_messages = warning;
+DROP TABLE facts;
+SELECT FROM lake.undrop_table('whole.facts');
+RESET client_min_messages;
+RESET lakefdw.deletion_delay;
+SELECT undo(:job);
+
+-- A table has joined a history only after the transaction.
+CREATE TABLE parted (id int PRIMARY KEY) PARTITION BY RANGE (id);
+CREATE TABLE early PARTITION OF parted FOR VALUES FROM (0) TO (10);
+CREATE TABLE late (id int PRIMARY KEY);
+SELECT lake.mirror('parted'), lake.keep_history('parted', '1 day');
+INSERT INTO parted VALUES (1);
+SELECT undo(last_id());
+BEGIN;
+INSERT INTO parted VALUES (2);
+INSERT INTO late VALUES (12);
+COMMIT;
+SELECT last_id() AS job, now() AS before_attach \gset
+ALTER TABLE parted ATTACH PARTITION late FOR VALUES FROM (10) TO (20);
+SELECT undo(:job);
+
+-- Going back does not empty that table.
+SELECT FROM lake.rollback_to_timestamp('parted', :'before_attach');
+ALTER TABLE parted DETACH PARTITION late;
+SELECT FROM lake.rollback_to_timestamp('parted', :'before_attach');
+TABLE late;
+SELECT lake.keep_history('parted', '0');
 
 -- Only the lake table remembers the transaction.
 BEGIN;

@@ -163,9 +163,9 @@ def measure_search() -> None:
     def statements(server: Server, start: str) -> dict[str, str]:
         listing = ("SELECT id FROM lake.transactions('public', since => now() - interval '1 hour',"
                    " committed_by => 'history_job')")
-        ids = server.run(listing + " ORDER BY committed_at")[1]
+        middle = server.run(listing + " ORDER BY committed_at")[1][10][0]
         return {"transactions of one role": listing,
-                "revert of one row": f"BEGIN; SELECT FROM lake.revert_transactions('{{{ids[len(ids) // 2][0]}}}'); ROLLBACK",
+                "revert of one row": f"BEGIN; SELECT FROM lake.revert_transactions('{{{middle}}}'); ROLLBACK",
                 "one row as of a time": f"SELECT * FROM lake.at(NULL::accounts, as_of => '{start}') WHERE id = 54321"}
 
     Server().run("CREATE ROLE history_job")

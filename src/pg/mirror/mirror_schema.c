@@ -66,7 +66,10 @@ typedef struct SchemaTask
 {
 	const char *activity;		/* precedes the name in an error */
 
-	/* Is there nothing to do for a table?  Needs no lock, and gives no warning. */
+	/*
+	 * Is there nothing to do for a table?  Needs no lock, and gives no
+	 * warning.
+	 */
 	bool		(*is_done) (const struct Candidate *table);
 
 	/* Can it be done to a table that is locked for reading?  Warns if not. */
@@ -266,7 +269,7 @@ has_period(const Candidate *table)
 
 	if (history_period_is_zero(table->call->period))
 		return mirror == NULL || history_wanted_period(mirror) == NULL;
-	return history != NULL && history_restart_reason(mirror, history) == 0 &&
+	return history != NULL && history_restart_reason(mirror, history) == OBSTACLE_NONE &&
 		memcmp(&history->period, table->call->period, sizeof(Interval)) == 0;
 }
 

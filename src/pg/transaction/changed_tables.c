@@ -40,6 +40,7 @@ changed_table_needs_undo(Oid relid)
 {
 	char		kind = get_rel_relkind(relid);
 
-	return (kind == RELKIND_RELATION || kind == RELKIND_FOREIGN_TABLE) &&
+	return (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE ||
+			kind == RELKIND_FOREIGN_TABLE) &&
 		get_rel_persistence(relid) != RELPERSISTENCE_TEMP && !extension_has_table(relid);
 }

@@ -234,7 +234,7 @@ log_arrival(void *arg)
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				errmsg("they take more than %d MB", (int) (MIRROR_LONG_COPY_BYTES >> 20)));
 	self->command = GetCurrentCommandId(true);
-	log_query(self, ENTRY_INSERT, &scope, mirror_rows_sql(&scope, self->relid, key), key);
+	log_query(self, ENTRY_ATTACH, &scope, mirror_rows_sql(&scope, self->relid, key), key);
 }
 
 /* Returns the size of the leaves of a locked table. */

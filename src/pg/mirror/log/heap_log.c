@@ -150,7 +150,7 @@ static void
 count_entry(Transaction *transaction, const LogEntry *entry)
 {
 	EntryKind	kind = entry_kind(entry);
-	bool		adds = kind == ENTRY_INSERT || kind == ENTRY_UPDATE;
+	bool		adds = kind == ENTRY_INSERT || kind == ENTRY_ATTACH || kind == ENTRY_UPDATE;
 	bool		removes = kind == ENTRY_DELETE || kind == ENTRY_UPDATE || kind == ENTRY_REMOVAL;
 	Tally	   *tally;
 

@@ -214,7 +214,7 @@ has_same_key(const KeptHistory *history)
 bool
 history_fits(const KeptHistory *history, const Mirror *mirror)
 {
-	return history_restart_reason(mirror, history) == 0 && has_same_key(history);
+	return history_restart_reason(mirror, history) == OBSTACLE_NONE && has_same_key(history);
 }
 
 void
@@ -278,10 +278,12 @@ HistoryObstacle
 history_restart_reason(const Mirror *mirror, const KeptHistory *history)
 {
 	if (history == NULL)
-		return foreign_table_has_option(mirror->target, HISTORY_OPTION) ? OBSTACLE_RESTORE : 0;
+		return foreign_table_has_option(mirror->target, HISTORY_OPTION) ?
+			OBSTACLE_RESTORE : OBSTACLE_NONE;
 	if (history_is_paused(history))
 		return history->start.obstacle;
-	return relation_owner(history->log) != relation_owner(history->source) ? OBSTACLE_OWNER : 0;
+	return relation_owner(history->log) != relation_owner(history->source) ?
+		OBSTACLE_OWNER : OBSTACLE_NONE;
 }
 
 /*
@@ -329,7 +331,7 @@ history_keep(const Mirror *mirror, const Interval *period)
 	history.log = find_log(mirror);
 	if (!OidIsValid(history.log))
 		history.log = create_log(mirror);
-	begin(&history, reason != 0 ? reason : OBSTACLE_START);
+	begin(&history, reason != OBSTACLE_NONE ? reason : OBSTACLE_START);
 	if (old != NULL)
 		release_log(old->log, true);
 }

@@ -57,6 +57,7 @@ obstacle_describe(HistoryObstacle obstacle)
 {
 	switch (obstacle)
 	{
+		case OBSTACLE_NONE:
 		case OBSTACLE_START:
 			return _("The history was started then.");
 		case OBSTACLE_RESTORE:
@@ -121,7 +122,7 @@ decode_history(Relation rel, HeapTuple row)
 	KeptHistory *history = palloc0(sizeof *history);
 	Datum		values[KEPT_COLUMNS];
 	bool		nulls[KEPT_COLUMNS];
-	const int2vector *key;
+	const		int2vector *key;
 
 	heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
 	history->source = DatumGetObjectId(values[KEPT_SOURCE]);
@@ -253,7 +254,7 @@ HistoryProgress *
 history_progress_find(const List *rows, Oid source)
 {
 	HistoryProgress none = {source, {DT_NOBEGIN, OBSTACLE_START}, DT_NOBEGIN, DT_NOBEGIN,
-							DT_NOBEGIN};
+	DT_NOBEGIN};
 
 	foreach_ptr(HistoryProgress, progress, rows)
 	{

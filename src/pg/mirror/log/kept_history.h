@@ -13,6 +13,7 @@
 /* Why a history cannot be read before some time.  These values are stored. */
 typedef enum HistoryObstacle
 {
+	OBSTACLE_NONE = 0,
 	OBSTACLE_START = 's',
 	OBSTACLE_RESTORE = 'r',
 	OBSTACLE_PERIOD = 'x',

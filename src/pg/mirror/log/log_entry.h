@@ -19,13 +19,14 @@ typedef enum EntryKind
 {
 	/* These have the key of a row. */
 	ENTRY_INSERT = 'I',
+	ENTRY_ATTACH = 'J',			/* an insertion by ATTACH PARTITION */
 	ENTRY_UPDATE = 'U',			/* has the old values of the changed columns */
 	ENTRY_DELETE = 'D',			/* has the number of columns, and the values */
 	ENTRY_LOSS = 'L',			/* the change has destroyed an omitted value */
 	ENTRY_REMOVAL = 'R',		/* like ENTRY_DELETE, but can be repeated */
 	ENTRY_OUTDATED = 'X',		/* the command's ENTRY_VERSION does not apply */
-	ENTRY_VERSION_ROW = 'S',	/* an ENTRY_REMOVAL that a reader has made from
-								 * an ENTRY_VERSION */
+	ENTRY_VERSION_ROW = 'S',	/* an ENTRY_REMOVAL that a reader has made
+								 * from an ENTRY_VERSION */
 
 	/* These are events of the whole table, and have an empty key. */
 	ENTRY_OBSTACLE = 'O',		/* has a HistoryObstacle */

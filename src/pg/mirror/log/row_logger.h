@@ -19,8 +19,8 @@ extern RowLogger *row_logger_create(MemoryContext context, const KeptHistory *hi
 									TupleDesc desc);
 
 /*
- * Logs an ENTRY_INSERT or ENTRY_OUTDATED, for which the row needs only its key, or an ENTRY_DELETE
- * or ENTRY_REMOVAL.  Like the next function, this leaks memory in the current context.
+ * Logs any entry of a row but an update.  Except for ENTRY_DELETE and ENTRY_REMOVAL, the row needs
+ * only its key.  Like the next function, this leaks memory in the current context.
  */
 extern void row_logger_add(const RowLogger *logger, EntryKind kind, TupleTableSlot *row,
 						   CommandId command);

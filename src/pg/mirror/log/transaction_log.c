@@ -30,6 +30,7 @@
 #include "pg/util/epoch.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 
 /* The size at which entries are written.  With most last entries, a chunk still fits a page. */
 #define CHUNK_BYTES		7600
@@ -223,6 +224,20 @@ transaction_log_init(void)
 
 /* ---- the record ---- */
 
+/* Returns the nearest table with a history that contains a table, or else that table. */
+static Oid
+logged_table(Oid relid)
+{
+	if (!get_rel_relispartition(relid))
+		return relid;
+	for (Oid table = relid; OidIsValid(table); table = relation_partition_parent(table))
+	{
+		if (kept_history_get(table) != NULL)
+			return table;
+	}
+	return relid;
+}
+
 /*
  * Returns the sorted OIDs of the relations whose rows the transaction has changed, so that a revert
  * can tell whether it covers them all.
@@ -230,9 +245,11 @@ transaction_log_init(void)
 static List *
 changed_tables(void)
 {
-	List	   *relids = changed_tables_list();
+	List	   *relids = NIL;
 	dlist_iter	iter;
 
+	foreach_oid(relid, changed_tables_list())
+		relids = lappend_oid(relids, logged_table(relid));
 	dlist_foreach(iter, &pending_tables)
 	{
 		const PendingTable *table = dlist_container(PendingTable, node, iter.cur);

@@ -17,6 +17,7 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 #include "utils/tuplestore.h"
@@ -76,7 +77,9 @@ typedef struct TablePlan
 	/* The state of one key */
 	StoredRow	place;
 	bool		is_in_run;		/* of selected transactions? */
+	bool		is_attached;	/* by the earliest of those? */
 	const RowVersion *after_run;
+	const RowVersion *later;	/* before the previous run, or at present */
 } TablePlan;
 
 #define PLAN_OF_MERGE(row) ((TablePlan *) ((char *) (row) - offsetof(TablePlan, merge)))
@@ -177,10 +180,11 @@ begin_key(RowWalker *walker, const CurrentRow *row, const LakeBytes *cells)
 	const LakeBytes *latest = cells;
 
 	plan->place = (StoredRow) {row->leaf, row->tid};
-	plan->is_in_run = false;
+	plan->is_in_run = plan->is_attached = false;
 	if (cells != NULL && !plan->revert->undo->is_listing)
 		latest = lock_latest(plan, row, cells);
-	row_merge_begin(&plan->merge, make_version(history, latest));
+	plan->later = make_version(history, latest);
+	row_merge_begin(&plan->merge, plan->later);
 	if (latest != cells && (latest == NULL || !source_history_equal(history, latest, cells)))
 		row_merge_rewrite(&plan->merge, cells, latest);
 }
@@ -189,8 +193,17 @@ begin_key(RowWalker *walker, const CurrentRow *row, const LakeBytes *cells)
 static void
 end_run(TablePlan *plan, const LakeBytes *before)
 {
-	if (plan->is_in_run)
-		row_merge_step(&plan->merge, plan->after_run, make_version(plan->table->history, before));
+	const SourceHistory *history = plan->table->history;
+
+	if (!plan->is_in_run)
+		return;
+
+	/* Reverts and their targets count as far as they have not canceled out. */
+	if (plan->after_run != NULL && plan->later != NULL &&
+		!source_history_equal(history, plan->after_run->cells, plan->later->cells))
+		row_merge_rewrite(&plan->merge, plan->after_run->cells, plan->later->cells);
+	plan->later = make_version(history, before);
+	row_merge_step(&plan->merge, plan->after_run, plan->later);
 	plan->is_in_run = false;
 }
 
@@ -216,6 +229,7 @@ take_step(RowWalker *walker, const RowStep *step)
 		if (!plan->is_in_run)
 			plan->after_run = make_version(plan->table->history, step->after);
 		plan->is_in_run = true;
+		plan->is_attached = step->is_attached;
 		return;
 	}
 	end_run(plan, step->after);
@@ -275,6 +289,14 @@ end_key(RowWalker *walker, const LakeBytes *cells)
 		changed = changed_cells(plan);
 	if (row->origin != NULL ? changed.len == 0 : row->current == NULL)
 		return;
+
+	/* The row was in its own table before, and DDL is not undone. */
+	if (row->origin == NULL && plan->is_attached && !plan->revert->undo->is_listing)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo ATTACH PARTITION of table \"%s\"", get_rel_name(plan->place.leaf)),
+				errdetail("That would delete the rows that the table had before."),
+				errhint("Detach the partition first."));
 	outcome->added += row->origin != NULL;
 	outcome->removed += row->current != NULL;
 	outcome->combined += row->is_combined;
@@ -468,13 +490,16 @@ static void
 finish_table(const Revert *revert, LocalTable *table, const RevertTarget *target)
 {
 	int64		count = table->selected_count;
+	bool		has_changed = table->outcome.added + table->outcome.removed > 0;
 
-	if (table->outcome.added + table->outcome.removed == 0)
+	/* Even without a change, since the transactions must not be undone here a second time. */
+	if (has_changed || count > 0)
+		undo_set_record(table);
+	if (!has_changed)
 	{
 		table->outcome.detail = count > 0 ? "No row was changed." : NULL;
 		return;
 	}
-	undo_set_record(table);
 	revert_target_cover_ids(target);
 	table->outcome.detail = psprintf("Reverted " INT64_FORMAT " %s.", count,
 									 count == 1 ? "transaction" : "transactions");

@@ -231,7 +231,7 @@ int64
 removed_rows_count(const SourceHistory *history, const LogEntry *event)
 {
 	RowCount	rows = {event, key_set_create(lake_current_arena()),
-						.free_bytes = work_mem * 1024L};
+	.free_bytes = work_mem * 1024L};
 	EntryFilter filter = {event->time - 1, event->time};
 	LogVisitor	visitor = {.entry = count_row, .arg = &rows};
 	VersionScan scan = {history, event, .filter = &filter, .visitor = &visitor};

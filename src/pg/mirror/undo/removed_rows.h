@@ -12,7 +12,7 @@
  * each selected row of an ENTRY_VERSION.  Raises 42704 if the mirror no longer has that version.
  */
 extern void source_history_visit(const SourceHistory *history, const EntryFilter *filter,
-								const LogVisitor *visitor);
+								 const LogVisitor *visitor);
 
 /* Returns the number of the rows that an ENTRY_VERSION stands for, or -1 if that is unknown. */
 extern int64 removed_rows_count(const SourceHistory *history, const LogEntry *event);

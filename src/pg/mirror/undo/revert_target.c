@@ -36,7 +36,8 @@ typedef struct RevertLeaf
 	TupleTableSlot *new;
 	List	   *index_columns;	/* a Bitmapset for each of unique_indexes */
 	List	   *unique_indexes; /* OIDs of those that are checked at once */
-	List	   *exclusion_indexes;	/* those of them that are for exclusion constraints */
+	List	   *exclusion_indexes;	/* those of them that are for exclusion
+									 * constraints */
 } RevertLeaf;
 
 /* What is kept for each column of the source */

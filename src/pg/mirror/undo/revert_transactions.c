@@ -58,7 +58,7 @@ typedef struct NamedTransaction
 typedef struct LakePart
 {
 	const LakeRelation *relation;
-	LAKE_ARRAY(CommitRange) ranges; /* oldest first */
+	LAKE_ARRAY(CommitRange) ranges;	/* oldest first */
 	List	   *transactions;	/* the NamedTransaction of each */
 } LakePart;
 
@@ -86,12 +86,18 @@ match_commit(const RevertCall *call, Oid relid, const LakeCommit *commit)
 {
 	NamedTransaction *named = find_transaction(call, commit->id);
 
-	foreach_ptr(const LinkedCommit, link, call->local->lake_commits)
+	if (named != NULL && named->is_local)
+		named = NULL;
+	foreach_ptr(LinkedCommit, link, call->local->lake_commits)
 	{
-		if (link->relid == relid && link->xid == commit->xid && link->time_ms == commit->time_ms)
-			return find_transaction(call, link->xid);
+		if ((link->relid == relid || !OidIsValid(link->relid)) && link->xid == commit->xid &&
+			link->time_ms == commit->time_ms)
+		{
+			link->is_found = true;
+			named = find_transaction(call, link->xid);
+		}
 	}
-	return named != NULL && !named->is_local ? named : NULL;
+	return named;
 }
 
 /*
@@ -154,20 +160,19 @@ add_part(RevertCall *call, const LakeRelation *relation, HistoryPeriod period)
 }
 
 /*
- * Raises 55000 unless the history of a lake table goes back to a commit that an ordinary table's
- * names.  If it does and lacks the commit, that has changed no row of "main", or was rolled back.
+ * Raises 55000 if a lake table lacks the commit that an ordinary table's history names.  It may
+ * have expired or been rolled back, or it was a rollback or a change of another branch.
  */
 static void
-check_linked(const LinkedCommit *link, const LakeRelation *relation)
+check_linked(const LinkedCommit *link)
 {
-	if (relation == NULL ||
-		table_history_start(lake_current_arena(), relation->table, relation->store) > link->time_ms)
+	if (!link->is_found && OidIsValid(link->relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot undo only a part of transaction %lld", (long long) link->xid),
-				errdetail("It has also changed table \"%s\", for which you have no history of that time.",
+				errdetail("It has also changed table \"%s\", in which you cannot revert it.",
 						  get_rel_name(link->relid)),
-				errhint("To undo it in the other tables all the same, use force => true."));
+				errhint("To undo it in the other tables all the same, use force => true.  To undo a rollback of a lake table, use lake.set_current_snapshot()."));
 }
 
 static void
@@ -175,32 +180,34 @@ find_lake_parts(RevertCall *call)
 {
 	HistoryPeriod period = {PG_INT64_MAX, PG_INT64_MIN};
 	List	   *relids = NIL;
+	bool		searches_all = false;
 
 	foreach_ptr(const LinkedCommit, link, call->local->lake_commits)
 	{
-		relids = list_append_unique_oid(relids, link->relid);
+		if (OidIsValid(link->relid))
+			relids = list_append_unique_oid(relids, link->relid);
+		searches_all |= !OidIsValid(link->relid);
 		period.since_ms = Min(period.since_ms, link->time_ms);
 		period.until_ms = Max(period.until_ms, link->time_ms);
 	}
-	for (int i = 0; i < call->count && period.since_ms != PG_INT64_MIN; i++)
+	for (int i = 0; i < call->count; i++)
 	{
 		if (call->transactions[i].is_local)
 			continue;
-		relids = list_concat_unique_oid(relids, foreign_tables_list(InvalidOid));
+		searches_all = true;
 		period = WHOLE_HISTORY;
 	}
+	if (searches_all)
+		relids = list_concat_unique_oid(relids, foreign_tables_list(InvalidOid));
 	foreach_oid(relid, relids)
 	{
 		const LakeRelation *relation = lake_commits_open(relid);
 
-		foreach_ptr(const LinkedCommit, link, call->local->lake_commits)
-		{
-			if (link->relid == relid && !call->is_forced)
-				check_linked(link, relation);
-		}
 		if (relation != NULL)
 			add_part(call, relation, period);
 	}
+	foreach_ptr(const LinkedCommit, link, call->is_forced ? NIL : call->local->lake_commits)
+		check_linked(link);
 }
 
 /* Checks the privileges on the lake tables, and locks their rows. */

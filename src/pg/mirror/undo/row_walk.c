@@ -34,7 +34,8 @@
 #define MAX_ENTRY_BYTES	(256 * 1024)
 
 /* What follows the key of an entry in the sorter.  The numbers are inverted and big-endian. */
-typedef struct [[gnu::packed]] EntryOrder
+typedef struct[[gnu::packed]]
+EntryOrder
 {
 	uint64		time;
 	uint64		xid;
@@ -230,6 +231,7 @@ undo_entry(Walk *walk, int rows)
 	switch (entry_kind(&walk->entry))
 	{
 		case ENTRY_INSERT:
+		case ENTRY_ATTACH:
 			return rows - 1;
 		case ENTRY_UPDATE:
 			values = keep_values(walk);
@@ -244,7 +246,7 @@ undo_entry(Walk *walk, int rows)
 			return 1;
 		case ENTRY_LOSS:
 			source_history_throw_start(walk->history,
-									  (HistoryStart) {walk->entry.time, OBSTACLE_OMITTED_VALUE});
+									   (HistoryStart) {walk->entry.time, OBSTACLE_OMITTED_VALUE});
 		default:
 			log_throw_corrupt();
 	}
@@ -272,7 +274,7 @@ static void
 undo_transaction(Walk *walk)
 {
 	RowStep		step = {walk->entry.time, walk->entry.xid,
-						.after = walk->exists ? walk->row : NULL};
+	.after = walk->exists ? walk->row : NULL};
 	CommandId	outdated = InvalidCommandId;
 	int			rows = walk->exists;
 	bool		has_change = false;
@@ -292,7 +294,8 @@ undo_transaction(Walk *walk)
 		rows = undo_entry(walk, rows);
 		has_change = true;
 		has_update |= kind == ENTRY_UPDATE;
-		has_insert |= kind == ENTRY_INSERT;
+		has_insert |= kind == ENTRY_INSERT || kind == ENTRY_ATTACH;
+		step.is_attached = kind == ENTRY_ATTACH;
 		if (walk->entry_bytes > MAX_ENTRY_BYTES)
 			compact(walk);
 	}

@@ -27,6 +27,7 @@ typedef struct RowStep
 	int64		xid;
 	const LakeBytes *before;
 	const LakeBytes *after;
+	bool		is_attached;	/* has the row come with a partition? */
 } RowStep;
 
 /*

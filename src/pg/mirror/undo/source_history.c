@@ -69,14 +69,15 @@ source_history_if_running(Oid relid)
 	const Mirror *mirror = mirror_of_source(relid);
 	const KeptHistory *history = mirror == NULL ? NULL : kept_history_get(relid);
 
-	return history != NULL && history_restart_reason(mirror, history) == 0 ? history : NULL;
+	return history != NULL && history_restart_reason(mirror, history) == OBSTACLE_NONE ?
+		history : NULL;
 }
 
 /* Raises 55000 for a history that is not running. */
 [[noreturn]] static void
 throw_stopped(const SourceHistory *history)
 {
-	HistoryObstacle reason = history->mirror == NULL ? 0 :
+	HistoryObstacle reason = history->mirror == NULL ? OBSTACLE_NONE :
 		history_restart_reason(history->mirror, history->kept);
 
 	if (reason == 0 && history->kept == NULL)
@@ -182,7 +183,7 @@ check_snapshot(const SourceHistory *history)
 	if (mirror_has_cold_rows(mirror) &&
 		refresh_find_version(mirror, &state).match != VERSION_MATCHES)
 		source_history_throw_start(history,
-								  (HistoryStart) {GetCurrentTimestamp(), OBSTACLE_OTHER_ENGINE});
+								   (HistoryStart) {GetCurrentTimestamp(), OBSTACLE_OTHER_ENGINE});
 }
 
 /* Copies an event for the EventReader arg, or raises its start to an obstacle. */
@@ -248,7 +249,7 @@ source_history_begin(SourceHistory *history, TimestampTz after)
 
 void
 source_history_cells(const SourceHistory *history, const Datum *values, const bool *nulls,
-					LakeBytes *cells)
+					 LakeBytes *cells)
 {
 	LakeBuffer	bytes = log_buffer();
 	ByteCursor	cursor;

@@ -66,7 +66,7 @@ source_history_key_column(const SourceHistory *history, int position)
 /* Sets the cells of a row to copies of the values of all columns. */
 extern void source_history_cells(const SourceHistory *history, const Datum *values,
 								 const bool *nulls,
-								LakeBytes *cells);
+								 LakeBytes *cells);
 
 /* Returns a slot with a row, until the next call.  An empty cell is null. */
 extern TupleTableSlot *source_history_row(SourceHistory *history, const LakeBytes *cells);

@@ -325,7 +325,10 @@ note_obstacle(const LogEntry *entry, void *arg)
 		cover->start = Max(cover->start, entry->time);
 }
 
-/* Returns the time after which some history that the user may read has all changes of a table. */
+/*
+ * Returns the time after which some history that the user may read has all changes of a table.  A
+ * transaction names a partition only if no parent had a history then.
+ */
 static TimestampTz
 find_cover(Selector *self, Oid relid)
 {
@@ -336,7 +339,8 @@ find_cover(Selector *self, Oid relid)
 		return *start;
 	start = palloc(sizeof *start);
 	*start = DT_NOEND;
-	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
+	foreach_ptr(const Mirror, mirror,
+				kept_history_get(relid) != NULL ? mirrors_containing(relid) : NIL)
 	{
 		const KeptHistory *history = source_history_if_running(mirror->source);
 		HistoryCover cover = {mirror->source};
@@ -366,7 +370,7 @@ covers_table(Selector *self, Oid relid, TimestampTz time)
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
 		if (find_table(self->undo, mirror->source) != NULL)
-			return true;
+			return find_cover(self, relid) != DT_NOEND;
 	}
 	return false;
 }
@@ -409,6 +413,12 @@ check_whole(Selector *self, const KnownTransaction *known)
 	{
 		LinkedCommit commit = {relid, known->xid, details->lake_time_ms};
 
+		/* A lake table can have been recovered under another OID. */
+		if (self->range == NULL && details->lake_time_ms != 0 && !relation_exists(relid))
+		{
+			commit.relid = InvalidOid;
+			self->undo->lake_commits = lappend_copy(self->undo->lake_commits, commit);
+		}
 		if (!changed_table_needs_undo(relid))
 			continue;
 		if (is_lake_foreign_table(relid) && self->range == NULL)

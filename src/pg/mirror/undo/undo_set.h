@@ -47,9 +47,10 @@ struct LocalUndo
 /* A lake table that a transaction with a history has changed too */
 typedef struct LinkedCommit
 {
-	Oid			relid;
+	Oid			relid;			/* InvalidOid if it has been dropped */
 	int64		xid;
 	int64		time_ms;
+	bool		is_found;		/* among the commits of that table? */
 } LinkedCommit;
 
 /* Implements LocalUndoHooks.select. */

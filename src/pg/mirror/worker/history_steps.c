@@ -43,7 +43,8 @@ history_step_must_restart(Oid target)
 {
 	const Mirror *mirror = mirror_get(target);
 
-	return mirror != NULL && history_restart_reason(mirror, kept_history_get(mirror->source)) != 0;
+	return mirror != NULL &&
+		history_restart_reason(mirror, kept_history_get(mirror->source)) != OBSTACLE_NONE;
 }
 
 Oid

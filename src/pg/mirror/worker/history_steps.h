@@ -10,7 +10,8 @@ typedef struct HistoryStep
 	Oid			target;			/* a mirror */
 	Oid			log;
 	bool		is_automatic;
-	int			lock_timeout_ms;	/* replaces the step's, unless is_automatic */
+	int			lock_timeout_ms;	/* replaces the step's, unless
+									 * is_automatic */
 } HistoryStep;
 
 /* These need no lock, and can run between steps. */
