@@ -38,9 +38,12 @@ EXCLUSIVE = f"BEGIN; LOCK {ALL}"
 REQUIRED = {"commits": 30, "prepared": 3, "instants": 5, "reverts": 3, "removals": 1, "alterations": 1,
             "mirror checks": 2, "refreshes with cold rows": 1, "crashes": 2}
 SECONDS_BETWEEN_CRASHES = 2.5
+# Each value that may or may not conflict doubles the outcomes.  With more of them, a revert is not checked.
+MAX_DOUBTS = 9
 
-# A committed transaction, with the states before and after it
-Job = collections.namedtuple("Job", "message xid before after")
+# A committed transaction, with the states before and after it.  In test.writes, later changes of
+# its rows have numbers above "last_write".
+Job = collections.namedtuple("Job", "message xid last_write before after")
 
 
 class RepeatedKey(Exception):
@@ -98,6 +101,7 @@ class Storm:
         self.failures = collections.defaultdict(list)
         self.instants = []
         self.jobs = []
+        self.perhaps_reverted = set()
         self.numbers = itertools.count()
         self.has_ended = threading.Event()
 
@@ -128,10 +132,11 @@ class Storm:
 
     def commit_job(self, session, before, after):
         message = f"job {next(self.numbers)}"
-        (xid,), = session.run("SET LOCAL lakefdw.commit_message = %s; SELECT pg_current_xact_id()", message)
+        (xid, last_write), = session.run("""SET LOCAL lakefdw.commit_message = %s;
+                                            SELECT pg_current_xact_id(), nextval('test.writes_number_seq')""", message)
         session.commit()
         if before != after:
-            self.jobs.append(Job(message, xid, before, after))
+            self.jobs.append(Job(message, xid, last_write, before, after))
 
     def run_job(self, session):
         removes = session.random.random() < 0.25
@@ -140,7 +145,12 @@ class Storm:
         before = session.state()
         session.run_all(session.application.removal() if removes else session.application.changes())
         try:
-            self.commit_job(session, before, session.state())
+            after = session.state()
+            # A removal fires no trigger.
+            for table in TABLES if removes else ():
+                session.run("INSERT INTO test.writes (rel, id) SELECT %s, unnest(%s::text[])::integer",
+                            table, list(before[table].rows.keys() - after[table].rows.keys()))
+            self.commit_job(session, before, after)
         except RepeatedKey:
             # In REPEATABLE READ, it can insert a key that another session has freed since its snapshot.
             if begin != ISOLATED:
@@ -182,13 +192,17 @@ class Storm:
     # ---- reverting ----
 
     def possible_outcomes(self, session, job, current, action):
-        """Others may have changed an inserted row and changed it back.  Then it may conflict."""
-        last_writer = "SELECT xid FROM test.writes WHERE rel = %s AND id = %s ORDER BY number DESC LIMIT 1"
-        rewritten = [pair for pair in model.unchanged_insertions(job.before, job.after, current)
-                     if session.run(last_writer, *pair) != [(job.xid,)]]
-        for size in range(len(rewritten) + 1):
-            for doubtful in itertools.islice(itertools.combinations(rewritten, size), 500):
-                yield model.revert(job.before, job.after, current, action, doubtful)
+        """Returns the Outcomes that a revert may have, or an empty list if they are too many."""
+        writes = session.run("SELECT rel, id::text, xid, changes FROM test.writes WHERE number > %s ORDER BY number",
+                             job.last_write)
+        certain, doubtful = model.find_rewrites(model.suspects(job.before, job.after, current),
+                                                itertools.starmap(model.Write, writes), self.perhaps_reverted)
+        self.counts["values changed back"] += len(certain)
+        if len(doubtful) > MAX_DOUBTS:
+            self.counts["unchecked reverts"] += 1
+            return []
+        return [model.revert(job.before, job.after, current, action, [*certain, *chosen])
+                for size in range(len(doubtful) + 1) for chosen in itertools.combinations(doubtful, size)]
 
     def revert(self, session):
         if not self.jobs:
@@ -199,6 +213,7 @@ class Storm:
         # The table test.writes has no history, so this needs "force".
         call = f"""SELECT rel::text, conflicts FROM lake.revert_transactions(ARRAY(
             SELECT DISTINCT id FROM lake.transactions('public') WHERE message = '{job.message}'), '{action}', true)"""
+        self.perhaps_reverted.add(job.xid)
         session.run(begin)
         if begin == "BEGIN":
             # Beside writers, the outcome is unknown.  The instants around it are still checked.
@@ -209,7 +224,10 @@ class Storm:
             session.run("ROLLBACK")
             return
         current = session.state()
-        outcomes = list(self.possible_outcomes(session, job, current, action))
+        outcomes = self.possible_outcomes(session, job, current, action)
+        if not outcomes:
+            session.run("ROLLBACK")
+            return
         context = f"{job.message} (transaction {job.xid}), {action}"
         try:
             conflicts = collections.Counter(dict(session.run(call)))

@@ -20,13 +20,25 @@ SELECT lake.keep_schema_history('public', '1 day');
 
 -- The rest is the test's own record.
 CREATE SCHEMA test;
-CREATE TABLE test.writes (number bigserial, rel text, id integer, xid xid8 DEFAULT pg_current_xact_id());
+-- For an UPDATE that keeps the key, "changes" maps column numbers to digests of the old and the new value.
+CREATE TABLE test.writes (number bigserial, rel text, id integer, changes json, xid xid8 DEFAULT pg_current_xact_id());
 CREATE INDEX ON test.writes (rel, id, number);
 CREATE FUNCTION test.note_write() RETURNS trigger LANGUAGE plpgsql AS $$
-BEGIN
+DECLARE
 	-- A cached plan with OLD.id would not survive the widening of the key.
-	INSERT INTO test.writes (rel, id)
-	VALUES (TG_ARGV[0], (to_jsonb(OLD) -> 'id')::integer), (TG_ARGV[0], (to_jsonb(NEW) -> 'id')::integer);
+	old_id integer := to_json(OLD) ->> 'id';
+	new_id integer := to_json(NEW) ->> 'id';
+BEGIN
+	IF old_id = new_id THEN
+		-- In REPEATABLE READ, pg_attribute might show outdated names.
+		INSERT INTO test.writes (rel, id, changes)
+		SELECT TG_ARGV[0], old_id, coalesce(json_object_agg(
+			(pg_get_object_address('table column', ARRAY[TG_ARGV[0], key], '{}')).objsubid,
+			ARRAY[md5(o.value::text), md5(n.value::text)]), '{}')
+		FROM json_each(to_json(OLD)) o JOIN json_each(to_json(NEW)) n USING (key) WHERE o.value::text <> n.value::text;
+	ELSE
+		INSERT INTO test.writes (rel, id) VALUES (TG_ARGV[0], old_id), (TG_ARGV[0], new_id);
+	END IF;
 	RETURN NULL;
 END $$;
 
