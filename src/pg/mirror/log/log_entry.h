@@ -17,6 +17,8 @@
 /* The first byte of an entry's data.  These values are stored. */
 typedef enum EntryKind
 {
+	ENTRY_NONE = 0,				/* never stored */
+
 	/* These have the key of a row. */
 	ENTRY_INSERT = 'I',
 	ENTRY_ATTACH = 'J',			/* an insertion by ATTACH PARTITION */

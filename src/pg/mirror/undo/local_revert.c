@@ -294,7 +294,8 @@ end_key(RowWalker *walker, const LakeBytes *cells)
 	if (row->origin == NULL && plan->is_attached && !plan->revert->undo->is_listing)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot undo ATTACH PARTITION of table \"%s\"", get_rel_name(plan->place.leaf)),
+				errmsg("cannot undo ATTACH PARTITION of table \"%s\"",
+					   get_rel_name(plan->place.leaf)),
 				errdetail("That would delete the rows that the table had before."),
 				errhint("Detach the partition first."));
 	outcome->added += row->origin != NULL;

@@ -277,6 +277,7 @@ undo_transaction(Walk *walk)
 	.after = walk->exists ? walk->row : NULL};
 	CommandId	outdated = InvalidCommandId;
 	int			rows = walk->exists;
+	bool		exists_after = walk->exists;
 	bool		has_change = false;
 	bool		has_update = false;
 	bool		has_insert = false;
@@ -303,7 +304,7 @@ undo_transaction(Walk *walk)
 		log_throw_corrupt();
 	walk->exists = rows == 1;
 	step.before = walk->exists ? walk->earlier : NULL;
-	if (has_change && walk->walker->step != NULL && (step.before != NULL || step.after != NULL))
+	if (has_change && walk->walker->step != NULL && (walk->exists || exists_after))
 		walk->walker->step(walk->walker, &step);
 	memcpy(walk->row, walk->earlier, walk->history->desc->natts * sizeof(LakeBytes));
 }
