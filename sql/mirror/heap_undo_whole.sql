@@ -92,6 +92,16 @@ SELECT undo(:job);
 DELETE FROM a WHERE id = 2;
 SELECT left(undo(:job), 5), (SELECT count(*) FROM a);
 
+-- Such a revert can be reverted, after which the transaction can be undone again.
+UPDATE a SET n = 20;
+SELECT last_id() AS job \gset
+UPDATE a SET n = 21;
+SELECT undo(:job, 'skip');
+CALL lake.refresh_mirrors();
+SELECT undo(last_id());
+SELECT undo(:job, 'overwrite');
+TABLE a;
+
 -- A change that shares its transaction with a revert conflicts like any other.
 UPDATE a SET n = n - 1;
 SELECT last_id() AS job \gset
@@ -141,11 +151,21 @@ ALTER TABLE parted ATTACH PARTITION late FOR VALUES FROM (10) TO (20);
 SELECT undo(:job);
 
 -- Going back does not empty that table.
+UPDATE parted SET id = 13 WHERE id = 12;
 SELECT FROM lake.rollback_to_timestamp('parted', :'before_attach');
 ALTER TABLE parted DETACH PARTITION late;
 SELECT FROM lake.rollback_to_timestamp('parted', :'before_attach');
 TABLE late;
-SELECT lake.keep_history('parted', '0');
+
+-- Nor does the parent cover the time when a partition had only its own history.
+SELECT lake.mirror('late'), lake.keep_history('late', '1 day');
+SELECT now() AS before_attach \gset
+DELETE FROM late;
+ALTER TABLE parted ATTACH PARTITION late FOR VALUES FROM (10) TO (20);
+\set VERBOSITY sqlstate
+SELECT FROM lake.rollback_schema('whole', :'before_attach');
+\set VERBOSITY terse
+SELECT lake.keep_history('parted', '0'), lake.keep_history('late', '0');
 
 -- Only the lake table remembers the transaction.
 BEGIN;

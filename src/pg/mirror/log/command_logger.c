@@ -115,7 +115,10 @@ log_row(TupleTableSlot *row, void *arg)
 	if (self->logger == NULL)
 		self->logger = row_logger_create(self->context, self->history, self->mirror->target,
 										 row->tts_tupleDescriptor);
-	row_logger_add(self->logger, self->kind, row, self->command);
+	if (self->kind == ENTRY_ATTACH)
+		row_logger_attach(self->logger, row, self->relid, self->command);
+	else
+		row_logger_add(self->logger, self->kind, row, self->command);
 	if (self->kind == ENTRY_REMOVAL && self->uses_version)
 		row_logger_add(self->logger, ENTRY_OUTDATED, row, self->command);
 	MemoryContextSwitchTo(caller);
@@ -298,6 +301,9 @@ history_rows_leave(const Mirror *mirror, Oid relid)
 void
 history_rows_join(const Mirror *mirror, Oid relid)
 {
+	/* From now on, a revert of both tables uses only the parent's history. */
+	if (relid != mirror->source && running_history(mirror) != NULL)
+		transaction_log_obstacle(relid, OBSTACLE_PARENT);
 	if (get_rel_relkind(relid) == RELKIND_RELATION)
 		log_bulk_change(&(BulkChange) {mirror, .relid = relid}, log_arrival, OBSTACLE_ATTACH);
 }

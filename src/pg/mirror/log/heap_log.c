@@ -154,13 +154,17 @@ count_entry(Transaction *transaction, const LogEntry *entry)
 	bool		removes = kind == ENTRY_DELETE || kind == ENTRY_UPDATE || kind == ENTRY_REMOVAL;
 	Tally	   *tally;
 
-	if (!adds && !removes && kind != ENTRY_VERSION)
+	/*
+	 * A revert that has changed no row must be listed too, so that it can be
+	 * reverted.
+	 */
+	if (!adds && !removes && kind != ENTRY_VERSION && kind != ENTRY_REVERT)
 		return;
 	tally = find_tally(transaction, entry->source);
 	tally->summary.added += adds;
 	tally->summary.removed += removes;
 	tally->summary.has_version |= kind == ENTRY_VERSION;
-	if (kind == ENTRY_VERSION)
+	if (!adds && !removes)
 		return;
 	log_extend_bound(&tally->first_key, entry->key, -1);
 	log_extend_bound(&tally->last_key, entry->key, 1);

@@ -76,6 +76,8 @@ obstacle_describe(HistoryObstacle obstacle)
 			return _("Rows were removed in bulk that the mirror could not supply.");
 		case OBSTACLE_ATTACH:
 			return _("A large partition was attached.");
+		case OBSTACLE_PARENT:
+			return _("The table became a partition of one that has a history.");
 		case OBSTACLE_KEEP_LAKE:
 			return _("Rows were deleted by keep_lake.");
 		case OBSTACLE_OTHER_ENGINE:

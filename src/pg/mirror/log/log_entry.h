@@ -17,11 +17,11 @@
 /* The first byte of an entry's data.  These values are stored. */
 typedef enum EntryKind
 {
-	ENTRY_NONE = 0,				/* never stored */
+	ENTRY_INVALID = 0,			/* never stored */
 
 	/* These have the key of a row. */
 	ENTRY_INSERT = 'I',
-	ENTRY_ATTACH = 'J',			/* an insertion by ATTACH PARTITION */
+	ENTRY_ATTACH = 'J',			/* an insertion; has the attached partition */
 	ENTRY_UPDATE = 'U',			/* has the old values of the changed columns */
 	ENTRY_DELETE = 'D',			/* has the number of columns, and the values */
 	ENTRY_LOSS = 'L',			/* the change has destroyed an omitted value */

@@ -148,6 +148,17 @@ row_logger_add(const RowLogger *logger, EntryKind kind, TupleTableSlot *row, Com
 	end_entry(&entry, command);
 }
 
+void
+row_logger_attach(const RowLogger *logger, TupleTableSlot *row, Oid partition, CommandId command)
+{
+	NewEntry	entry;
+
+	slot_getallattrs(row);
+	entry = begin_entry(logger, ENTRY_ATTACH, row);
+	buffer_append_varint(&entry.data, partition);
+	end_entry(&entry, command);
+}
+
 /* Do two rows have different images in a column?  Reads no value that an update has kept. */
 static bool
 differs(const TupleTableSlot *old, const TupleTableSlot *new, AttrNumber attnum)

@@ -19,11 +19,15 @@ extern RowLogger *row_logger_create(MemoryContext context, const KeptHistory *hi
 									TupleDesc desc);
 
 /*
- * Logs any entry of a row but an update.  Except for ENTRY_DELETE and ENTRY_REMOVAL, the row needs
- * only its key.  Like the next function, this leaks memory in the current context.
+ * Logs an ENTRY_INSERT or ENTRY_OUTDATED, for which the row needs only its key, or an ENTRY_DELETE
+ * or ENTRY_REMOVAL.  Like the next functions, this leaks memory in the current context.
  */
 extern void row_logger_add(const RowLogger *logger, EntryKind kind, TupleTableSlot *row,
 						   CommandId command);
+
+/* Logs the key of a row that has come with a partition. */
+extern void row_logger_attach(const RowLogger *logger, TupleTableSlot *row, Oid partition,
+							  CommandId command);
 
 /* Logs an update, unless it has changed nothing.  A new key makes a deletion and an insertion. */
 extern void row_logger_update(const RowLogger *logger, TupleTableSlot *old, TupleTableSlot *new,

@@ -33,6 +33,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "types/value.h"
 
 typedef enum Phase
@@ -77,7 +78,7 @@ typedef struct TablePlan
 	/* The state of one key */
 	StoredRow	place;
 	bool		is_in_run;		/* of selected transactions? */
-	bool		is_attached;	/* by the earliest of those? */
+	Oid			attached;		/* see RowStep; of the earliest of those */
 	const RowVersion *after_run;
 	const RowVersion *later;	/* before the previous run, or at present */
 } TablePlan;
@@ -180,7 +181,8 @@ begin_key(RowWalker *walker, const CurrentRow *row, const LakeBytes *cells)
 	const LakeBytes *latest = cells;
 
 	plan->place = (StoredRow) {row->leaf, row->tid};
-	plan->is_in_run = plan->is_attached = false;
+	plan->is_in_run = false;
+	plan->attached = InvalidOid;
 	if (cells != NULL && !plan->revert->undo->is_listing)
 		latest = lock_latest(plan, row, cells);
 	plan->later = make_version(history, latest);
@@ -229,7 +231,7 @@ take_step(RowWalker *walker, const RowStep *step)
 		if (!plan->is_in_run)
 			plan->after_run = make_version(plan->table->history, step->after);
 		plan->is_in_run = true;
-		plan->is_attached = step->is_attached;
+		plan->attached = step->attached;
 		return;
 	}
 	end_run(plan, step->after);
@@ -272,6 +274,25 @@ changed_cells(const TablePlan *plan)
 	return buffer_bytes(&changed);
 }
 
+/*
+ * Raises 55000 if the row has come with a table that is still a partition.  It was in that table
+ * before, and DDL is not undone.
+ */
+static void
+check_attached(const TablePlan *plan)
+{
+	for (Oid table = plan->attached; OidIsValid(table); table = relation_partition_parent(table))
+	{
+		if (table == plan->table->history->relid)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot undo ATTACH PARTITION of table \"%s\"",
+						   get_rel_name(plan->attached)),
+					errdetail("That would lose the rows that the table had before."),
+					errhint("Detach the partition first."));
+	}
+}
+
 /* Implements RowWalker.end: plans the change from the current row to the merged one. */
 static void
 end_key(RowWalker *walker, const LakeBytes *cells)
@@ -283,21 +304,14 @@ end_key(RowWalker *walker, const LakeBytes *cells)
 
 	end_run(plan, cells);
 	row_merge_end(&plan->merge);
+	if (row->origin == NULL && !plan->revert->undo->is_listing)
+		check_attached(plan);
 	if (row->current == NULL)
 		plan->place.leaf = InvalidOid;
 	if (row->origin != NULL)
 		changed = changed_cells(plan);
 	if (row->origin != NULL ? changed.len == 0 : row->current == NULL)
 		return;
-
-	/* The row was in its own table before, and DDL is not undone. */
-	if (row->origin == NULL && plan->is_attached && !plan->revert->undo->is_listing)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot undo ATTACH PARTITION of table \"%s\"",
-					   get_rel_name(plan->place.leaf)),
-				errdetail("That would delete the rows that the table had before."),
-				errhint("Detach the partition first."));
 	outcome->added += row->origin != NULL;
 	outcome->removed += row->current != NULL;
 	outcome->combined += row->is_combined;

@@ -269,6 +269,14 @@ compact(Walk *walk)
 	walk->entry_bytes = 0;
 }
 
+static Oid
+attached_partition(const LogEntry *entry)
+{
+	ByteCursor	data = entry_cursor(entry);
+
+	return entry_kind(entry) == ENTRY_ATTACH ? cursor_varint(&data) : InvalidOid;
+}
+
 /* Undoes the key's entries of the next transaction, and reports that step if it is one. */
 static void
 undo_transaction(Walk *walk)
@@ -296,7 +304,7 @@ undo_transaction(Walk *walk)
 		has_change = true;
 		has_update |= kind == ENTRY_UPDATE;
 		has_insert |= kind == ENTRY_INSERT || kind == ENTRY_ATTACH;
-		step.is_attached = kind == ENTRY_ATTACH;
+		step.attached = attached_partition(&walk->entry);
 		if (walk->entry_bytes > MAX_ENTRY_BYTES)
 			compact(walk);
 	}

@@ -27,7 +27,8 @@ typedef struct RowStep
 	int64		xid;
 	const LakeBytes *before;
 	const LakeBytes *after;
-	bool		is_attached;	/* has the row come with a partition? */
+	Oid			attached;		/* the partition that the row came with, if
+								 * any */
 } RowStep;
 
 /*

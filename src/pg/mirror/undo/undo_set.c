@@ -220,8 +220,11 @@ select_summary(const LogSummary *summary, void *arg)
 		table->filter.after = Min(table->filter.after, summary->time - 1);
 		table->filter.until = Max(table->filter.until, summary->time);
 		table->has_any_key |= summary->has_version;
-		log_extend_bound(&table->first_key, summary->first_key, -1);
-		log_extend_bound(&table->last_key, summary->last_key, 1);
+		if (summary->first_key.len > 0)
+		{
+			log_extend_bound(&table->first_key, summary->first_key, -1);
+			log_extend_bound(&table->last_key, summary->last_key, 1);
+		}
 	}
 	MemoryContextSwitchTo(caller);
 }
@@ -326,36 +329,29 @@ note_obstacle(const LogEntry *entry, void *arg)
 }
 
 /*
- * Returns the time after which some history that the user may read has all changes of a table.  A
- * transaction names a partition only if no parent had a history then.
+ * Returns the time after which a table's own history has all its changes, or DT_NOEND if the user
+ * may read none.  A transaction names the table whose history it was in, not that one's partitions.
  */
 static TimestampTz
 find_cover(Selector *self, Oid relid)
 {
-	TimestampTz *start = bytes_map_find(&self->covers,
-										(LakeBytes) {(uint8 *) &relid, sizeof relid});
+	LakeBytes	key = {(const uint8 *) &relid, sizeof relid};
+	HistoryCover *cover = bytes_map_find(&self->covers, key);
+	const KeptHistory *history;
 
-	if (start != NULL)
-		return *start;
-	start = palloc(sizeof *start);
-	*start = DT_NOEND;
-	foreach_ptr(const Mirror, mirror,
-				kept_history_get(relid) != NULL ? mirrors_containing(relid) : NIL)
+	if (cover != NULL)
+		return cover->start;
+	cover = palloc(sizeof *cover);
+	*cover = (HistoryCover) {relid, DT_NOEND};
+	bytes_map_add(&self->covers, bytes_copy(lake_current_arena(), key), cover);
+	history = source_history_if_running(relid);
+	if (history != NULL && source_history_may_read(relid))
 	{
-		const KeptHistory *history = source_history_if_running(mirror->source);
-		HistoryCover cover = {mirror->source};
-
-		if (history == NULL || !source_history_may_read(mirror->source))
-			continue;
-		cover.start = log_find_start(history).time;
-		heap_log_visit(history->log, GetActiveSnapshot(), cover.start,
-					   &(LogVisitor) {.entry = note_obstacle, .arg = &cover});
-		*start = Min(*start, cover.start);
+		cover->start = log_find_start(history).time;
+		heap_log_visit(history->log, GetActiveSnapshot(), cover->start,
+					   &(LogVisitor) {.entry = note_obstacle, .arg = cover});
 	}
-	bytes_map_add(&self->covers,
-				  bytes_copy(lake_current_arena(), (LakeBytes) {(uint8 *) &relid, sizeof relid}),
-				  start);
-	return *start;
+	return cover->start;
 }
 
 /*
@@ -370,7 +366,7 @@ covers_table(Selector *self, Oid relid, TimestampTz time)
 	foreach_ptr(const Mirror, mirror, mirrors_containing(relid))
 	{
 		if (find_table(self->undo, mirror->source) != NULL)
-			return find_cover(self, relid) != DT_NOEND;
+			return find_cover(self, relid) < time;
 	}
 	return false;
 }
@@ -452,6 +448,13 @@ select_transactions(Selector *self, List *sources, const SummaryFilter *filter)
 		if (self->range != NULL || table->selected_count > 0)
 			finish_table(self->undo, table,
 						 self->range != NULL ? self->range->selection.since : table->filter.after);
+	}
+
+	/* A parent does not cover the time before a table became its partition. */
+	foreach_oid(relid, self->range != NULL ? sources : NIL)
+	{
+		if (find_table(self->undo, relid) == NULL)
+			source_history_begin(source_history_open(relid), self->range->selection.since);
 	}
 	foreach_ptr(const LocalTable, table, self->undo->tables)
 	{
