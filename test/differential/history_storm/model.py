@@ -43,8 +43,7 @@ def merge_row(before, after, current, overwrites, ignored, rewritten):
             return before, False
         return before if overwrites else current, True
     changed = {column for column in current if before[column] != after[column]} - ignored
-    disputed = {column for column in changed
-                if column in rewritten or current[column] not in (before[column], after[column])}
+    disputed = {column for column in changed if column in rewritten or current[column] != after[column]}
     taken = changed if overwrites else changed - disputed
     return current | {column: before[column] for column in taken}, bool(disputed)
 
@@ -93,7 +92,7 @@ def suspects(before, after, current):
             if key in old:
                 yield from ((table, key, column) for column in row
                             if old[key][column] != new[key][column] and (table, column) != ("account", TWICE)
-                            and row[column] in (old[key][column], new[key][column]))
+                            and row[column] == new[key][column])
             elif row == new[key]:
                 yield table, key, None
 
