@@ -476,7 +476,7 @@ divide_arms(PredicateEvaluator *evaluator, const Predicate *any)
 	while (size < any->child_count / size)
 		size++;
 	node->op = PREDICATE_OR;
-	node->children = lake_alloc_array(evaluator->arena, (size_t) (any->child_count / size + 1),
+	node->children = lake_alloc_array(evaluator->arena, (size_t) (any->child_count / size) + 1,
 									  sizeof(EvalNode *));
 	for (int first = 0; first < any->child_count; first += size)
 	{

@@ -322,6 +322,14 @@ compiled_patterns_agree_with_naive_matcher(LakeArena *arena)
 	}
 }
 
+/* Copies a string without its terminator. */
+static void
+place(uint8_t *bytes, const char *string)
+{
+	for (size_t i = 0; string[i] != '\0'; i++)
+		bytes[i] = (uint8_t) string[i];
+}
+
 /* The filler "abxbe" has the first, middle and last byte of "abxde", and is a false candidate. */
 static void
 pieces_are_found_at_every_position(LakeArena *arena)
@@ -338,11 +346,11 @@ pieces_are_found_at_every_position(LakeArena *arena)
 		{
 			memset(bytes, '.', len);
 			if (position % 2 == 1)
-				memcpy(bytes + position / 2, "abxbe", 5);
+				place(bytes + position / 2, "abxbe");
 			CHECK(!like_matches(exact, text));
-			memcpy(bytes + position, "AbXdE", 5);
+			place(bytes + position, "AbXdE");
 			CHECK(!like_matches(exact, text) && like_matches(folded, text));
-			memcpy(bytes + position, "abxde", 5);
+			place(bytes + position, "abxde");
 			CHECK(like_matches(exact, text));
 		}
 	}
