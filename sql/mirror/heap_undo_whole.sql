@@ -112,6 +112,22 @@ UPDATE a SET n = n + 1;
 COMMIT;
 SELECT left(undo(:job), 5);
 
+-- A lake table also remembers a revert that has changed nothing in it.
+CREATE TABLE keyed (id int PRIMARY KEY) USING iceberg;
+INSERT INTO keyed VALUES (0);
+BEGIN;
+INSERT INTO b VALUES (60, 0);
+INSERT INTO keyed VALUES (60);
+COMMIT;
+SELECT last_id() AS job \gset
+DELETE FROM keyed WHERE id = 60;
+SELECT last_id() AS deletion \gset
+SELECT rel, rows_removed FROM lake.revert_transactions(ARRAY[:job, :deletion]);
+SELECT left(undo(:deletion), 5), (SELECT count(*) FROM keyed);
+SELECT undo(last_id());
+SELECT undo(:deletion);
+SELECT (SELECT max(id) FROM b), (SELECT max(id) FROM keyed);
+
 -- The rollback of a lake table cannot be reverted.
 SELECT now() AS before_load \gset
 BEGIN;

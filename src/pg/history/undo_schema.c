@@ -641,6 +641,7 @@ apply_revert(const SchemaUndo *undo, const UndoneTable *table)
 	RevertRequest request = revert_select(change_open_checked_branch(table->outcome.relid),
 										  undo->selection);
 
+	request.has_other_tables = local_undo.has_changes(undo->local);
 	return revert_apply(&request, undo->action);
 }
 

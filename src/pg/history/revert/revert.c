@@ -641,7 +641,7 @@ revert_apply(const RevertRequest *request, ConflictAction action)
 
 		outcome.current_id = commit_rows(request, &rows, rows.matched > 0 || overwrites);
 	}
-	else if (needs_record(request, &rows))
+	else if (request->has_other_tables || needs_record(request, &rows))
 		outcome.current_id = commit_record(request);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);

@@ -14,6 +14,12 @@ typedef struct RevertRequest
 	CommitSelection selection;
 	RevertPath *path;
 	SelectedCommits selected;
+
+	/*
+	 * Record the revert even if it changes no row?  The commits could
+	 * otherwise be undone again here, without their other tables.
+	 */
+	bool		has_other_tables;
 } RevertRequest;
 
 /*

@@ -331,6 +331,7 @@ revert_ids(FunctionCallInfo fcinfo, int64 *ids, int count, ConflictAction action
 	{
 		RevertRequest request = select_part(part);
 
+		request.has_other_tables = list_length(call.parts) + list_length(call.local->tables) > 1;
 		requests = lappend_copy(requests, request);
 	}
 	for (int i = 0; i < call.count; i++)
