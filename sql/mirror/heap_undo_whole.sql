@@ -128,6 +128,27 @@ SELECT undo(last_id());
 SELECT undo(:deletion);
 SELECT (SELECT max(id) FROM b), (SELECT max(id) FROM keyed);
 
+-- A revert and its target are undone together only in a range, where both kinds of table agree.
+CREATE VIEW seventies AS
+  SELECT (SELECT count(*) FROM b WHERE id = 70) AS ordinary, (SELECT count(*) FROM keyed WHERE id = 70) AS lake;
+SELECT now() AS before_job, pg_sleep(0.002) \gset
+BEGIN;
+INSERT INTO b VALUES (70, 0);
+INSERT INTO keyed VALUES (70);
+COMMIT;
+SELECT last_id() AS job, pg_sleep(0.002), clock_timestamp() AS before_revert, pg_sleep(0.002) \gset
+SELECT undo(:job);
+SELECT last_id() AS revert, pg_sleep(0.002), clock_timestamp() AS after_revert, pg_sleep(0.002) \gset
+\set VERBOSITY sqlstate
+SELECT FROM lake.revert_transactions(ARRAY[:job, :revert]);
+SELECT count(*) > 0 FROM lake.revert_schema('whole', :'before_job', until => :'after_revert');
+TABLE seventies;
+SELECT count(*) > 0 FROM lake.revert_schema('whole', :'before_revert', until => :'after_revert');
+TABLE seventies;
+SELECT FROM lake.revert_schema('whole', :'before_job', until => :'after_revert');
+\set VERBOSITY terse
+DROP VIEW seventies;
+
 -- The rollback of a lake table cannot be reverted.
 SELECT now() AS before_load \gset
 BEGIN;

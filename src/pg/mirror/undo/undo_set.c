@@ -6,6 +6,9 @@
  *
  * 2. A transaction is undone once.  Each revert logs the ids of its transactions, and reverts of
  * one table wait for each other before they read those.
+ *
+ * 3. A revert and its targets are undone together only as part of a range, and only with all the
+ * reverts that link them.  The result would otherwise depend on the order.
  */
 #include "postgres.h"
 
@@ -231,22 +234,52 @@ select_summary(const LogSummary *summary, void *arg)
 
 /* ---- earlier reverts ---- */
 
+/* Returns the KnownTransactions that a revert has undone. */
+static List *
+read_targets(LocalTable *table, const LogEntry *event)
+{
+	ByteCursor	ids = entry_cursor(event);
+	List	   *targets = NIL;
+
+	for (int64 xid = 0; cursor_left(&ids) > 0;)
+		targets = lappend(targets, enter_transaction(table, xid += cursor_varint(&ids)));
+	return targets;
+}
+
+/* Enforces rule 3 for a revert.  All later reverts must have been seen. */
+static void
+check_targets(const Selector *self, const KnownTransaction *revert, const List *targets)
+{
+	int64		named = revert->details != NULL ? revert->xid : revert->named_revert;
+
+	foreach_ptr(KnownTransaction, target, named != 0 ? targets : NIL)
+	{
+		target->named_revert = named;
+		if (target->is_selected && (self->range == NULL || !revert->is_selected))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot undo transactions %lld and %lld together",
+						   (long long) target->xid, (long long) named),
+					errdetail("The later one has reverted the earlier one, or a revert of it."),
+					errhint("Revert one transaction at a time."));
+	}
+}
+
 /*
  * Applies a revert that is still in effect.  If it is selected itself, it is undone like any other
  * transaction, since it need not have been the exact inverse of its targets.
  */
 static void
-note_revert(const LocalUndo *undo, LocalTable *table, const LogEntry *event)
+note_revert(const LocalUndo *undo, LocalTable *table, KnownTransaction *revert, const List *targets)
 {
-	KnownTransaction *revert = enter_transaction(table, event->xid);
-	ByteCursor	ids = entry_cursor(event);
-
 	revert->is_revert = true;
-	for (int64 xid = 0; cursor_left(&ids) > 0;)
+	revert->is_canceled = revert->is_selected && !undo->is_rollback;
+	foreach_ptr(const KnownTransaction, target, targets)
+		revert->is_canceled &= target->is_selected;
+	foreach_ptr(KnownTransaction, target, targets)
 	{
-		KnownTransaction *target = enter_transaction(table, xid += cursor_varint(&ids));
-
 		target->is_reverted = true;
+		target->is_canceled |= revert->is_canceled;
 		if (undo->is_rollback || undo->is_listing || revert->is_selected)
 			continue;
 		table->selected_count -= target->is_selected;
@@ -256,15 +289,20 @@ note_revert(const LocalUndo *undo, LocalTable *table, const LogEntry *event)
 
 /* Reads a table's events after a time, and passes over what has been reverted (rule 2). */
 static void
-finish_table(const LocalUndo *undo, LocalTable *table, TimestampTz after)
+finish_table(const Selector *self, LocalTable *table, TimestampTz after)
 {
+	const LocalUndo *undo = self->undo;
+
 	source_history_begin(table->history, after);
 	foreach_ptr(const LogEntry, event, table->history->reverts)
 	{
-		const KnownTransaction *revert = undo_set_find(table, event->xid);
+		KnownTransaction *revert = enter_transaction(table, event->xid);
+		List	   *targets = read_targets(table, event);
 
-		if (revert == NULL || !revert->is_reverted)
-			note_revert(undo, table, event);
+		if (!undo->is_rollback && !undo->is_listing)
+			check_targets(self, revert, targets);
+		if (!revert->is_reverted)
+			note_revert(undo, table, revert, targets);
 	}
 	if (undo->is_rollback)
 		table->filter = (EntryFilter) {after, DT_NOEND};
@@ -310,6 +348,9 @@ undo_set_record(const LocalTable *table)
 	buffer_append_byte(&event, ENTRY_REVERT);
 	foreach_ptr(const KnownTransaction, known, selected)
 	{
+		/* As in a lake table, a revert and its targets stay as they are. */
+		if (known->is_canceled)
+			continue;
 		buffer_append_varint(&event, known->xid - previous);
 		previous = known->xid;
 	}
@@ -446,7 +487,7 @@ select_transactions(Selector *self, List *sources, const SummaryFilter *filter)
 	foreach_ptr(LocalTable, table, self->undo->tables)
 	{
 		if (self->range != NULL || table->selected_count > 0)
-			finish_table(self->undo, table,
+			finish_table(self, table,
 						 self->range != NULL ? self->range->selection.since : table->filter.after);
 	}
 
