@@ -12,7 +12,6 @@
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
-#include "storage/proc.h"
 #include "utils/acl.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
@@ -43,6 +42,9 @@
 #include "pg/util/relation_locks.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
+
+/* How long DETACH CONCURRENTLY yields to the writers of a partition that has a history */
+#define DETACH_POLL_MS 10000
 
 /*
  * The tables that a DROP or DETACH has been prepared for.  Event triggers can
@@ -208,10 +210,12 @@ partition_leaves(const Node *statement, Oid relid, LOCKMODE mode)
 		{
 			CacheInvalidateRelcacheByRelid(mirror->source);
 
-			/* A request that polls makes no writer wait behind it. */
-			foreach_oid(table, tables)
-				(void) lock_relation_within(table, ShareLock,
-											LockTimeout > 0 ? LockTimeout : INT_MAX);
+			/*
+			 * A request that polls makes no writer wait behind it, but its
+			 * deadlocks are not detected.
+			 */
+			foreach_oid(table, mirror->has_key ? tables : NIL)
+				(void) lock_relation_within(table, ShareLock, DETACH_POLL_MS);
 			(void) mirror_source_tables(relid, ShareLock);
 		}
 		foreach_oid(table, tables)
