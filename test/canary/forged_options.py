@@ -39,7 +39,7 @@ VALUES = {
     "null": "x", "encoding": "UTF8", "compression": "gzip", "directory_columns": "owner",
     "table_settings": '{"version": 1, "properties": {"write.data.path": "/"}}',
     "transparent": "true", "skip": "1", "null_padding": "true", "leftover": "true",
-    "skip_empty_rows": "true",
+    "skip_empty_rows": "true", "history": "5 days",
     "decimal_separator": ",", "thousands_separator": ".", "date_order": "DMY",
 }
 

@@ -25,7 +25,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/create_mirror.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"

@@ -8,13 +8,13 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/nbtree.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/heap.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_am.h"
 #include "catalog/pg_extension.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
@@ -39,7 +39,7 @@
 #include "pg/ddl/table/column_field.h"
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -52,64 +52,6 @@
 
 /* The names of the triggers contain that of the queue, and must not be truncated. */
 #define MAX_NAME_PREFIX 32
-
-/*
- * Can the index column at this position be part of a mirror's key?  Its type must be a scalar, and
- * a lookup by the type's own equality must be able to use the index.
- */
-static bool
-is_usable_key_column(Relation source, Relation index, int position)
-{
-	AttrNumber	attnum = index->rd_index->indkey.values[position];
-	Form_pg_attribute column = TupleDescAttr(RelationGetDescr(source), attnum - 1);
-
-	/*
-	 * Reject unlimited bpchar in a deferrable key.  Some servers wrongly
-	 * claim that its equal values have equal images.
-	 */
-	if (getBaseType(column->atttypid) == BPCHAROID && column->atttypmod < 0 &&
-		!index->rd_index->indimmediate)
-		return false;
-	return mirror_has_own_order(RelationGetRelid(source), attnum, index->rd_opfamily[position],
-								index->rd_indcollation[position]);
-}
-
-List *
-mirror_choose_key(const Mirror *mirror)
-{
-	Relation	rel = table_open(mirror->source, NoLock);
-	List	   *key = NIL;
-	ListCell   *cell;
-
-	foreach(cell, RelationGetIndexList(rel))
-	{
-		Relation	index = index_open(lfirst_oid(cell), AccessShareLock);
-		Form_pg_index form = index->rd_index;
-		bool		is_usable = form->indisvalid &&
-			(form->indisprimary || (form->indisreplident && key == NIL));
-		List	   *names = NIL;
-
-		/*
-		 * A deferrable key is usable only if equal values have equal images.
-		 * It lets 1.00 be queued beside an unchanged 1.0, which a scan would
-		 * then find in both the lake and the source.
-		 */
-		is_usable = is_usable && (form->indimmediate || _bt_allequalimage(index, false));
-		for (int i = 0; is_usable && i < form->indnkeyatts; i++)
-		{
-			is_usable = is_usable_key_column(rel, index, i);
-			names = lappend(names,
-							makeString(get_attname(mirror->source, form->indkey.values[i], false)));
-		}
-		if (is_usable)
-			key = names;
-		index_close(index, AccessShareLock);
-	}
-	table_close(rel, NoLock);
-	if (key != NIL && mirror->tiering_column != NULL)
-		key = list_append_unique(key, makeString(pstrdup(mirror->tiering_column)));
-	return key;
-}
 
 Oid
 mirror_unusable_key(const Mirror *mirror, bool only_if_new)

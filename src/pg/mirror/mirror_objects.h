@@ -12,13 +12,6 @@
 #include "pg/mirror/mirror.h"
 
 /*
- * Returns the names (Strings) of the columns that identify the rows of the locked source, or NIL
- * if it has no suitable primary key or replica identity index.  The primary key is preferred.  For
- * a tiered mirror, the tiering column is appended unless it is one of them.
- */
-extern List *mirror_choose_key(const Mirror *mirror);
-
-/*
  * If mirror_choose_key() finds no key, returns the source's primary key or replica identity index,
  * if any.  With only_if_new, this transaction must have created or altered it.  Locks the source.
  */

@@ -60,4 +60,11 @@ extern void mirror_hide_indexes(Oid relid, RelOptInfo *rel);
  */
 extern List *mirror_unique_keys(Oid source);
 
+/*
+ * Returns the names (Strings) of the columns that identify the rows of the locked source, or NIL
+ * if it has no suitable primary key or replica identity index.  The primary key is preferred.  For
+ * a tiered mirror, the tiering column is appended unless it is one of them.
+ */
+extern List *mirror_choose_key(const Mirror *mirror);
+
 #endif							/* LAKE_MIRROR_SOURCE_H */

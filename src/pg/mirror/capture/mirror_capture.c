@@ -29,7 +29,7 @@
 #include "pg/ddl/table/ddl_definition.h"
 #include "pg/mirror/capture/shared_entries.h"
 #include "pg/mirror/cold/pending_check.h"
-#include "pg/mirror/log/command_logger.h"
+#include "pg/mirror/command_logger.h"
 #include "pg/mirror/log/row_logger.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"

@@ -43,7 +43,7 @@
 #include "pg/mirror/ddl/follow_tables.h"
 #include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/ddl/whole_restore.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_triggers.h"

@@ -33,7 +33,7 @@
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/cold_rows.h"
 #include "pg/mirror/create_mirror.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"

@@ -28,7 +28,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/log/command_logger.h"
+#include "pg/mirror/command_logger.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"

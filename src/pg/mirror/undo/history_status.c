@@ -9,7 +9,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/undo/log_table.h"
 #include "pg/mirror/undo/source_history.h"
 #include "pg/util/compat.h"

@@ -20,7 +20,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/executor/modify/inserter.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/undo/log_move.h"
 #include "pg/mirror/undo/log_table.h"

@@ -1,7 +1,7 @@
 /*
  * Reading the rows that TRUNCATE or the removal of a partition has left to a version of the mirror.
  *
- * ../log/command_logger.c logs such a command.  Its rows are those of the version that lie within
+ * ../command_logger.c logs such a command.  Its rows are those of the version that lie within
  * the table's bounds and were not stale, except for the keys that have an ENTRY_OUTDATED.
  */
 #include "postgres.h"
@@ -16,7 +16,7 @@
 
 #include "base/key_set.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/log/command_logger.h"
+#include "pg/mirror/command_logger.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/stale_rows.h"
 #include "pg/mirror/undo/removed_rows.h"

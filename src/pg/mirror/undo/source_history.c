@@ -22,7 +22,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/refresh.h"

@@ -11,8 +11,8 @@
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/log/heap_log.h"
-#include "pg/mirror/log/history_setup.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"

@@ -15,7 +15,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/cold/cold_version.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/tiering/subscription.h"
 #include "pg/relation/privilege.h"

@@ -1,5 +1,5 @@
 /*
- * Starting, pausing and ending the history of a mirror's source, and lake.keep_history().
+ * Starting, pausing and ending the history of a mirror's source.
  *
  * The mirrors that have one schema, owner and server share a log, so that a pass of the worker adds
  * a single commit for all of them.  The log is a managed lake table.  Thus it is compacted, cleaned
@@ -26,14 +26,10 @@
 
 #include "pg/ddl/table/create_metadata.h"
 #include "pg/ddl/table/ddl_definition.h"
-#include "pg/functions/arguments.h"
-#include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/mirror/create_mirror.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/log/log_clock.h"
 #include "pg/mirror/log/transaction_log.h"
-#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/util/compat.h"
@@ -43,8 +39,6 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "pg/util/try.h"
-
-PG_FUNCTION_INFO_V1(lakefdw_keep_history);
 
 /* A log has this as its option "mirror".  The name of every real mirror contains "queue". */
 #define LOG_LABEL	"history"
@@ -427,26 +421,4 @@ history_pause(Oid source, HistoryObstacle obstacle)
 		return;
 	history->start = (HistoryStart) {DT_NOEND, obstacle};
 	kept_history_store(history);
-}
-
-/* Sets how long the changes of a mirrored table are kept. */
-Datum
-lakefdw_keep_history(PG_FUNCTION_ARGS)
-{
-	const Mirror *mirror;
-
-	change_check_command("lake.keep_history()");
-	arguments_require(fcinfo, 2);
-	mirror_lock_own_table(PG_GETARG_OID(0), AccessShareLock);
-	if (mirror_get(PG_GETARG_OID(0)) == NULL && mirror_of_source(PG_GETARG_OID(0)) == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("table \"%s\" has no mirror", get_rel_name(PG_GETARG_OID(0))),
-				errhint("An ordinary table needs one for its history, so call lake.mirror() first.  A lake table always has a history."));
-	mirror = mirror_of_argument(PG_GETARG_OID(0));
-	mirror_lock_own_table(mirror->target, ShareUpdateExclusiveLock);
-	mirror = mirror_of_target(mirror->target);
-	(void) mirror_source_tables(mirror->source, ShareRowExclusiveLock);
-	history_keep(mirror, PG_GETARG_INTERVAL_P(1));
-	PG_RETURN_VOID();
 }

@@ -34,7 +34,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/mirror/create_mirror.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"

@@ -22,8 +22,8 @@
 
 #include "pg/ddl/table/ddl_backfill.h"
 #include "pg/mirror/cold_rows.h"
-#include "pg/mirror/log/command_logger.h"
-#include "pg/mirror/log/history_setup.h"
+#include "pg/mirror/command_logger.h"
+#include "pg/mirror/history_setup.h"
 #include "pg/mirror/log/row_logger.h"
 #include "pg/mirror/log/transaction_log.h"
 #include "pg/mirror/mirror_queue.h"
