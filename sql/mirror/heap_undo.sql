@@ -195,7 +195,7 @@ UPDATE counters SET n = past_sum(:'before_triggers');
 SELECT * FROM lake.rollback_to_timestamp('counters', :'before_triggers');
 TABLE counters ORDER BY name;
 
--- Whole schemas.  A repeated revert changes nothing.
+-- Whole schemas.  A repeated revert of both kinds of table is refused.
 SELECT now() AS before_schema \gset
 DELETE FROM customers;
 INSERT INTO events VALUES (3);

@@ -128,7 +128,7 @@ SELECT undo(last_id());
 SELECT undo(:deletion);
 SELECT (SELECT max(id) FROM b), (SELECT max(id) FROM keyed);
 
--- A revert and its target are undone together only in a range, where both kinds of table agree.
+-- A revert of both kinds of table is not undone with its target, and neither is undone in a range.
 CREATE VIEW seventies AS
   SELECT (SELECT count(*) FROM b WHERE id = 70) AS ordinary, (SELECT count(*) FROM keyed WHERE id = 70) AS lake;
 SELECT now() AS before_job, pg_sleep(0.002) \gset
@@ -141,11 +141,16 @@ SELECT undo(:job);
 SELECT last_id() AS revert, pg_sleep(0.002), clock_timestamp() AS after_revert, pg_sleep(0.002) \gset
 \set VERBOSITY sqlstate
 SELECT FROM lake.revert_transactions(ARRAY[:job, :revert]);
-SELECT count(*) > 0 FROM lake.revert_schema('whole', :'before_job', until => :'after_revert');
-TABLE seventies;
-SELECT count(*) > 0 FROM lake.revert_schema('whole', :'before_revert', until => :'after_revert');
-TABLE seventies;
 SELECT FROM lake.revert_schema('whole', :'before_job', until => :'after_revert');
+SELECT undo(:revert);
+SELECT FROM lake.revert_schema('whole', :'before_job', until => :'before_revert');
+TABLE seventies;
+
+-- A transaction that has been reverted in one table needs force for the others.
+SELECT rows_removed FROM lake.revert_snapshot('keyed', since => :'before_job', until => :'before_revert');
+SELECT undo(:job);
+SELECT undo(:job, force => true);
+TABLE seventies;
 \set VERBOSITY terse
 DROP VIEW seventies;
 

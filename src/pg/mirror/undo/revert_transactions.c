@@ -48,6 +48,7 @@ typedef struct NamedTransaction
 	int64		id;
 	bool		is_local;		/* does an ordinary table's history know it? */
 	bool		is_pending;		/* is any part of it left to undo? */
+	bool		is_undone;		/* has any part of it been reverted? */
 	int			lake_tables;	/* in which it was found */
 	int			recorded_tables;	/* that its commits say it has changed */
 	bool		has_ordinary_tables;	/* likewise */
@@ -247,13 +248,16 @@ select_part(const LakePart *part)
 	{
 		CommitRange range = part->ranges.items[foreach_current_index(named)];
 		int			index = revert_path_find(request.path, range.last_id);
+		bool		is_selected = false;
 
 		for (int i = 0; i < request.selected.runs.count; i++)
 		{
 			CommitSpan	run = revert_path_span(request.path, request.selected.runs.items[i]);
 
-			named->is_pending |= index >= run.first && index <= run.last;
+			is_selected |= index >= run.first && index <= run.last;
 		}
+		named->is_pending |= is_selected;
+		named->is_undone |= !is_selected;
 	}
 	return request;
 }
@@ -282,6 +286,12 @@ check_transaction(const RevertCall *call, const NamedTransaction *named)
 		throw_reverted(named->id);
 	if (call->is_forced)
 		return;
+	if (named->is_undone)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo only a part of transaction %lld", (long long) named->id),
+				errdetail("It has already been reverted in some of its tables."),
+				errhint("To undo it in the other tables all the same, use force => true."));
 	if (named->lake_tables < named->recorded_tables ||
 		(named->has_ordinary_tables && !named->is_local))
 		ereport(ERROR,
@@ -312,6 +322,8 @@ begin_call(int64 *ids, int count, bool is_forced)
 
 			call.transactions[i].is_local |= known != NULL && known->details != NULL;
 			call.transactions[i].is_pending |= known != NULL && known->is_selected;
+			call.transactions[i].is_undone |=
+				known != NULL && known->details != NULL && !known->is_selected;
 		}
 	}
 	return call;

@@ -9,6 +9,9 @@
  *
  * 3. A revert and its targets are undone together only as part of a range, and only with all the
  * reverts that link them.  The result would otherwise depend on the order.
+ *
+ * 4. A range must not have a revert that has changed lake tables too, or undo such a transaction
+ * a second time.  Lake tables have rules of their own for those.
  */
 #include "postgres.h"
 
@@ -246,6 +249,18 @@ read_targets(LocalTable *table, const LogEntry *event)
 	return targets;
 }
 
+/* Enforces rule 4 for a transaction that is, or has been undone by, a revert. */
+static void
+check_lake_part(const Selector *self, const KnownTransaction *known)
+{
+	if (self->range != NULL && known->details != NULL && known->details->lake_time_ms != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot undo transaction %lld as part of a period", (long long) known->xid),
+				errdetail("It has changed ordinary and lake tables, and is a revert or has been reverted before."),
+				errhint("Choose a period without it, or use lake.revert_transactions()."));
+}
+
 /* Enforces rule 3 for a revert.  All later reverts must have been seen. */
 static void
 check_targets(const Selector *self, const KnownTransaction *revert, const List *targets)
@@ -255,7 +270,8 @@ check_targets(const Selector *self, const KnownTransaction *revert, const List *
 	foreach_ptr(KnownTransaction, target, named != 0 ? targets : NIL)
 	{
 		target->named_revert = named;
-		if (target->is_selected && (self->range == NULL || !revert->is_selected))
+		if (target->details != NULL &&
+			(self->range == NULL || target->is_selected != revert->is_selected))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("cannot undo transactions %lld and %lld together",
@@ -273,13 +289,9 @@ static void
 note_revert(const LocalUndo *undo, LocalTable *table, KnownTransaction *revert, const List *targets)
 {
 	revert->is_revert = true;
-	revert->is_canceled = revert->is_selected && !undo->is_rollback;
-	foreach_ptr(const KnownTransaction, target, targets)
-		revert->is_canceled &= target->is_selected;
 	foreach_ptr(KnownTransaction, target, targets)
 	{
 		target->is_reverted = true;
-		target->is_canceled |= revert->is_canceled;
 		if (undo->is_rollback || undo->is_listing || revert->is_selected)
 			continue;
 		table->selected_count -= target->is_selected;
@@ -292,6 +304,8 @@ static void
 finish_table(const Selector *self, LocalTable *table, TimestampTz after)
 {
 	const LocalUndo *undo = self->undo;
+	bool		is_checked = !undo->is_rollback && !undo->is_listing;
+	List	   *earlier_targets = NIL;
 
 	source_history_begin(table->history, after);
 	foreach_ptr(const LogEntry, event, table->history->reverts)
@@ -299,10 +313,19 @@ finish_table(const Selector *self, LocalTable *table, TimestampTz after)
 		KnownTransaction *revert = enter_transaction(table, event->xid);
 		List	   *targets = read_targets(table, event);
 
-		if (!undo->is_rollback && !undo->is_listing)
+		if (is_checked)
+		{
+			check_lake_part(self, revert);
 			check_targets(self, revert, targets);
+			earlier_targets = list_concat(earlier_targets, targets);
+		}
 		if (!revert->is_reverted)
 			note_revert(undo, table, revert, targets);
+	}
+	foreach_ptr(const KnownTransaction, target, earlier_targets)
+	{
+		if (target->is_selected)
+			check_lake_part(self, target);
 	}
 	if (undo->is_rollback)
 		table->filter = (EntryFilter) {after, DT_NOEND};
@@ -348,9 +371,6 @@ undo_set_record(const LocalTable *table)
 	buffer_append_byte(&event, ENTRY_REVERT);
 	foreach_ptr(const KnownTransaction, known, selected)
 	{
-		/* As in a lake table, a revert and its targets stay as they are. */
-		if (known->is_canceled)
-			continue;
 		buffer_append_varint(&event, known->xid - previous);
 		previous = known->xid;
 	}

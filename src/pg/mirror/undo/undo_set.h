@@ -21,7 +21,6 @@ typedef struct KnownTransaction
 	bool		is_selected;	/* is it to be undone? */
 	bool		is_reverted;	/* by a revert that is still in effect */
 	bool		is_revert;		/* is it such a revert? */
-	bool		is_canceled;	/* by a selected revert, or by its targets? */
 	int64		named_revert;	/* one that the call names, and that leads to
 								 * it through the targets of reverts; or 0 */
 } KnownTransaction;
