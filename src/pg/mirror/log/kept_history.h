@@ -6,6 +6,7 @@
 #ifndef LAKE_KEPT_HISTORY_H
 #define LAKE_KEPT_HISTORY_H
 
+#include "access/attnum.h"
 #include "datatype/timestamp.h"
 #include "nodes/pg_list.h"
 #include "utils/snapshot.h"
